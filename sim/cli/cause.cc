@@ -33,9 +33,10 @@ ExitCode cause(const Subject& subject, FailingRun& asked) {
   CauseSettings settings;
   settings.trials = trials_of(asked, found->scenario);
   settings.start = found->start;
-  std::optional<ProgressBar> bar(std::in_place, Extent{0, seconds_of(asked)});
+  std::optional<ProgressBar> bar(std::in_place, Extent{100, std::nullopt});
   settings.show = [&](std::uint64_t points, std::uint64_t runs) {
-    bar->show(0, fmt::format("{} points, {} runs", points, runs));
+    bar->show(static_cast<std::uint64_t>(100 * settings.trials.spent()),
+              fmt::format("{} points, {} runs", points, runs));
   };
   const auto cause = find_cause(settings);
   bar.reset();

@@ -26,9 +26,10 @@ std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
   };
   add_evidence(options, run.evidence);
   add_isolation(options, run.isolation);
-  options.push_back({.name = "--seconds",
-                     .about = "wall-clock time limit in seconds (default 60)",
-                     .place = Bounded<double>{&run.seconds, kSecondsMin, kSecondsMax}});
+  options.push_back(
+      {.name = "--seconds",
+       .about = "wall-clock time limit in seconds (default: 60 CPU seconds for each job)",
+       .place = Bounded<double, std::optional<double>>{&run.wall_seconds, kSecondsMin, kSecondsMax}});
   return options;
 }
 
@@ -65,7 +66,8 @@ bool is_repeatable(const FailingRun& run, const Found& found) {
 }
 
 std::chrono::nanoseconds seconds_of(const FailingRun& run) {
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::duration<double>(run.seconds));
+  return std::chrono::duration_cast<std::chrono::nanoseconds>(
+      std::chrono::duration<double>(run.wall_seconds.value_or(run.seconds)));
 }
 
 TrialSettings trials_of(const FailingRun& run, const ScenarioFile& scenario) {
@@ -73,9 +75,12 @@ TrialSettings trials_of(const FailingRun& run, const ScenarioFile& scenario) {
   settings.source = scenario.runs;
   settings.job_count = run.jobs;
   settings.oracles_off = run.invocation.oracles_off;
-  settings.spent = [begin = std::chrono::steady_clock::now(), seconds = run.seconds] {
-    const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - begin;
-    return is_interrupted() ? 1.0 : spent.count() / seconds;
+  // By default a busy machine searches as far as an idle one.
+  settings.spent = [begin = std::chrono::steady_clock::now(), cpu_begin = cpu_time_with_workers(), run] {
+    const std::chrono::duration<double> wall = std::chrono::steady_clock::now() - begin;
+    const std::chrono::duration<double> cpu = cpu_time_with_workers() - cpu_begin;
+    if (is_interrupted()) return 1.0;
+    return run.wall_seconds ? wall.count() / *run.wall_seconds : cpu.count() / (run.seconds * run.jobs);
   };
   return settings;
 }

@@ -16,10 +16,12 @@ namespace pawl::sim {
 struct FailingRun {
   Invocation invocation;
   std::uint64_t seed = 1;
+  /// The budget of a search, in CPU seconds for each job, unless there is one in `wall_seconds`.
   double seconds = 60;
   std::uint32_t jobs = 1;
   EvidencePlace evidence;
   Isolation isolation{};
+  std::optional<double> wall_seconds{};
 };
 
 /// The options that name it.

@@ -11,6 +11,7 @@
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/saved_failure.h"
+#include "sim/cli/search_progress.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
 
@@ -33,10 +34,12 @@ void tell(std::FILE* out, const Minimized& minimized) {
 }
 
 /// The scenario with these choices, and a word on what they show.
-std::string regression_text(const ScenarioFile& scenario, const Minimized& minimized) {
+std::string regression_text(const ScenarioFile& scenario, const Minimized& minimized,
+                            const std::string& file) {
   const Smallest& smallest = minimized.smallest;
   return saved_failure_header(smallest.failure.oracle, smallest.result.violation->detail) +
-         scenario.text_with(smallest.choices);
+         (scenario.text_for_file ? scenario.text_for_file(smallest.choices, file)
+                                 : scenario.text_with(smallest.choices));
 }
 
 }  // namespace
@@ -49,21 +52,25 @@ ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found
   MinimizeSettings settings;
   settings.trials = trials_of(run, found.scenario);
   settings.start = found.start;
-  std::optional<ProgressBar> bar(std::in_place, Extent{0, seconds_of(run)});
+  std::optional<SearchProgress> progress(std::in_place);
+  settings.trials.spent = [&progress, spent = settings.trials.spent] {
+    const double share = spent();
+    if (progress) progress->show(share);
+    return share;
+  };
   settings.show = [&](std::string_view doing, const Smallest& smallest, std::uint64_t runs) {
-    bar->show(0, fmt::format("{}: {} choices, {} events, {} runs", doing, smallest.size(),
-                             smallest.result.events, runs));
+    progress->set_words(fmt::format("{}: {} choices, {} events, {} runs", doing, smallest.size(),
+                                    smallest.result.events, runs));
   };
   const auto minimized = minimize(settings);
-  bar.reset();
+  progress.reset();
   if (!minimized) {
     fmt::print(out, "{}\n", minimized.error());
     return kWell;
   }
   tell(out, *minimized);
-  const std::string text = regression_text(found.scenario, *minimized);
   if (!save.empty()) {
-    if (!write_file(save, text)) return kCannotWrite;
+    if (!write_file(save, regression_text(found.scenario, *minimized, save))) return kCannotWrite;
     fmt::print(out, "  scenario: {}\n", save);
   }
   if (run.evidence.is_unwanted) return kViolation;
@@ -80,7 +87,7 @@ ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found
       leave_evidence(out, settings.trials.source(), smallest, invocation,
                      {folder.string(), run.evidence.is_unwanted}, {to_text(minimized->smallest.choices), {}});
   if (written.empty()) return kViolation;
-  if (!write_file(file.string(), text)) return kCannotWrite;
+  if (!write_file(file.string(), regression_text(found.scenario, *minimized, file))) return kCannotWrite;
   fmt::print(out, "  replay: {}\n", replay_command(invocation, smallest.seed));
   return kViolation;
 }

@@ -27,7 +27,8 @@ ExitCode leave_test_of_core(const Subject& subject, const AskedToMinimize& asked
   std::string file = asked.test;
   if (file.empty() && !asked.run.evidence.is_unwanted) file = minimal_folder(asked.run) + "/core.txt";
   if (!subject.blame_core || file.empty()) return kViolation;
-  const std::chrono::duration<double> time(std::min(asked.run.seconds, kSecondsMax));
+  const std::chrono::duration<double> time(
+      std::min(asked.run.wall_seconds.value_or(asked.run.seconds), kSecondsMax));
   const auto failure = subject.blame_core(std::chrono::duration_cast<std::chrono::nanoseconds>(time));
   if (!failure) return kViolation;
   if (!write_file(file, failure->test)) return kCannotWrite;

@@ -1,15 +1,20 @@
 #include "sim/cli/verbs.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <filesystem>
 #include <memory>
+#include <optional>
 #include <utility>
 
+#include "sim/base/strings.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/files.h"
 #include "sim/cli/options.h"
 #include "sim/cli/saved_failure.h"
 #include "sim/cli/verdict.h"
+#include "sim/evidence/stacks.h"
 #include "sim/run/determinism.h"
 
 namespace pawl::sim {
@@ -22,6 +27,8 @@ struct AskedToReplay {
   std::string choices_out;
   std::string sparse_out;
   std::string history_out;
+  std::optional<std::uint64_t> last_step;
+  std::string core_host;
   bool is_quiet = false;
   bool wants_report = false;
   Isolation isolation;
@@ -73,6 +80,41 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
   return kViolation;
 }
 
+/// Ends the run after --stop-at-step, without a verdict.
+ExitCode stop_early(const AskedToReplay& asked, const ScenarioFile& scenario, RunSettings settings) {
+  settings.stop_before_event = asked.last_step.value_or(0) + 1;
+  if (!asked.core_host.empty()) {
+    if (!scenario.has_core_files) {
+      complain("--core is for external programs; use --in-process and a debugger for this scenario");
+      return kUsage;
+    }
+    settings.core_host = asked.core_host;
+    settings.core_directory =
+        fmt::format("{}-step-{}", place_of(asked.invocation, asked.seed, asked.evidence).folder,
+                    asked.last_step.value_or(0));
+    std::error_code error;
+    std::filesystem::create_directories(settings.core_directory, error);
+    if (error) {
+      complain(fmt::format("{}: {}; choose another directory with --out", settings.core_directory,
+                           error.message()));
+      return kCannotWrite;
+    }
+    remove_core_files(settings.core_directory);
+  }
+  const RunResult result = isolate(scenario.runs, 1, asked.isolation)()(settings);
+  fmt::print("{} after step {} ({} ms)\n", result.events == asked.last_step ? "stopped" : "the run ended",
+             result.events, result.simulated.ns / milliseconds(1).ns);
+  if (result.violation) tell_verdict(stdout, asked.invocation, result);
+  const std::string cores = asked.core_host.empty() ? "" : explain_core_files(settings.core_directory);
+  fmt::print("{}", cores);
+  if (!asked.core_host.empty() && cores.empty()) {
+    complain(fmt::format("--core: no process runs on {} at this step; the hosts are: {}",
+                         single_line(asked.core_host), fmt::join(result.host_names, ", ")));
+    return kUsage;
+  }
+  return result.violation ? kViolation : kUnknown;
+}
+
 ExitCode replay(const Subject& subject, AskedToReplay& asked) {
   const auto scenario = subject.read(asked.invocation.scenario);
   if (!scenario) {
@@ -97,6 +139,11 @@ ExitCode replay(const Subject& subject, AskedToReplay& asked) {
     list = std::move(*read);
     settings.choices = &list;
   }
+  if (asked.last_step && (settings.record != nullptr || settings.keep_history || asked.wants_report)) {
+    complain("--stop-at-step cannot be combined with --save-choices, --save-sparse, --history or --report");
+    return kUsage;
+  }
+  if (asked.last_step) return stop_early(asked, *scenario, settings);
   const RunnerSource source = isolate(scenario->runs, 2, asked.isolation);
   const RunResult result = with_determinism_check(source, [](std::uint64_t) { return true; })()(settings);
   if (!tell_fit(asked, settings, result.fit)) return kDamaged;
@@ -133,6 +180,13 @@ Verb replay_verb(const Subject& subject, const std::string& program) {
       {.name = "--history",
        .about = "write the client history to this file as EDN",
        .place = &asked->history_out},
+      {.name = "--stop-at-step",
+       .about = "end the run after this step, without a verdict",
+       .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->last_step, 1, kEventsMax}},
+      {.name = "--core",
+       .about = "with --stop-at-step, write a core file of each process of this host, for gdb",
+       .place = &asked->core_host,
+       .needs = "--stop-at-step"},
       {.name = "--quiet", .about = "print only the statistics and the verdict", .place = &asked->is_quiet},
   };
   options.insert(options.end(), files.begin(), files.end());

@@ -275,7 +275,7 @@ std::vector<Option> results_options(AskedToRun& asked) {
        .place = &asked.goes_on,
        .excludes = "--stop"},
       {.name = "--minimize",
-       .about = "also minimise the first violation of each oracle, for up to a minute each",
+       .about = "also minimise the first violation of each oracle, for up to a CPU minute per job each",
        .place = &asked.minimizes},
       {.name = "--json",
        .about = "write the results to this file as JSON (- for standard output)",

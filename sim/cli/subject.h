@@ -31,6 +31,10 @@ struct ScenarioFile {
   bool has_marks = true;
   /// Whether a campaign prints this line of each run's trace. Empty: it prints none.
   std::function<bool(std::string_view line)> prints_line{};
+  /// As text_with, for a scenario that names files: they are relative to the file that will hold the text.
+  std::function<std::string(const ChoiceList&, const std::string& file)> text_for_file{};
+  /// Its hosts run external programs, of which RunSettings can ask for core files.
+  bool has_core_files = false;
 };
 
 /// A rule broken by the system's core alone: without hosts, disks, clients or faults that the simulator

@@ -4,6 +4,7 @@
 
 #include "sim/cli/complain.h"
 #include "sim/evidence/evidence.h"
+#include "sim/evidence/stacks.h"
 
 namespace pawl::sim {
 
@@ -24,7 +25,8 @@ std::string leave_evidence(std::FILE* out, const Runner& runner, const RunSettin
   };
   const auto written = write_evidence(checked, settings, invocation, place.folder, insight);
   if (written)
-    fmt::print(out, "  evidence: {} (open timeline.html)\n", place.folder);
+    fmt::print(out, "  evidence: {} (open timeline.html)\n{}", place.folder,
+               explain_core_files(place.folder));
   else
     complain(written.error() + "; choose another directory with --out, or pass --no-evidence");
   std::fflush(out);

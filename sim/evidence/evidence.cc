@@ -13,6 +13,7 @@
 #include "checker/history/event_reader.h"
 #include "checker/page/page_of.h"
 #include "sim/evidence/plots.h"
+#include "sim/evidence/stacks.h"
 #include "sim/oracle/builtin.h"
 #include "sim/oracle/history_check.h"
 
@@ -54,8 +55,10 @@ struct Witnessed {
   std::vector<SimTime> event_times;
 };
 
-Witnessed witness(const Runner& runner, RunSettings settings) {
+Witnessed witness(const Runner& runner, RunSettings settings, const fs::path& folder) {
   Witnessed seen;
+  remove_core_files(folder);
+  settings.core_directory = fs::absolute(folder);
   settings.trace = [&seen](const std::string& line) { seen.trace += line + '\n'; };
   settings.record = &seen.choices;
   settings.story = &seen.story;
@@ -180,10 +183,10 @@ fs::path evidence_folder(const Invocation& invocation, std::uint64_t seed, const
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,
                                                 const Invocation& invocation, const fs::path& path,
                                                 const Insight& insight) {
-  Witnessed seen = witness(runner, settings);
   const std::string name = fs::path(invocation.scenario).stem().string();
   Folder folder(path);
   if (!folder.failed().empty()) return std::unexpected(folder.failed());
+  Witnessed seen = witness(runner, settings, path);
   folder.write("trace.txt", seen.trace);
   folder.write("choices.txt", to_text(whole_list(seen.choices)));
   folder.write("sparse.txt", to_text(sparse_list(seen.choices)));

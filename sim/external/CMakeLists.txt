@@ -13,7 +13,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
                  call_log file_status paths relocation socket_options sockets transfer_call
                  call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
                  cpu_clocks cpuid_trap family resource_limits scheduling
-                 file_attributes file_locks file_names file_rows listings socket_rows)
+                 core_file crash_watch file_attributes file_locks file_names file_rows listings socket_rows)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
 else()
@@ -34,7 +34,7 @@ pawl_library(pawl_maelstrom
 
 pawl_library(pawl_sim_external
   all_faults.cc command.cc command_line.cc consistency_models.cc flags.cc program_node.cc scenario.cc system.cc test_verb.cc
-  gap_list.cc machine_settings.cc storm_watch.cc thread_choices.cc
+  gap_list.cc machine_settings.cc storm_watch.cc thread_choices.cc verdicts.cc servers/fault_hosts.cc servers/service_watch.cc
   servers/antithesis.cc servers/cluster_reader.cc servers/cluster_run.cc servers/driver_history.cc servers/host_machine.cc
   servers/running_command.cc servers/server_host.cc servers/server_scenario.cc servers/server_system.cc
   LIBS pawl_maelstrom pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)

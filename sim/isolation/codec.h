@@ -31,6 +31,8 @@ struct RunRequest {
   Scalars scalars;
   std::string oracles_off;
   std::optional<ChoiceList> choices;
+  std::string core_directory;
+  std::string core_host;
 };
 
 /// A worker's output is a series of records, each preceded by its type.
@@ -42,7 +44,7 @@ enum class Record : std::uint8_t { Progress, TraceLine, Checkpoint, Choice, Resu
     auto& [__VA_ARGS__] = value;                                                 \
     return std::tie(__VA_ARGS__);                                                \
   }
-PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices)
+PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host)
 PAWL_SIM_MEMBERS(ChoiceList, rule, streams, hushed)
 PAWL_SIM_MEMBERS(ChoiceList::Place, label, number)
 PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)

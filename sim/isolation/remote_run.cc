@@ -63,7 +63,9 @@ std::string encode_request(const RunSettings& settings) {
                   .wants_history = settings.keep_history,
                   .wants_story = settings.story != nullptr},
       .oracles_off = settings.oracles_off,
-      .choices = settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt};
+      .choices = settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt,
+      .core_directory = settings.core_directory,
+      .core_host = settings.core_host};
   std::string bytes;
   encode(bytes, request);
   return bytes;
@@ -71,12 +73,14 @@ std::string encode_request(const RunSettings& settings) {
 
 void execute_request(const Runner& runner, std::string_view request, SharedLog& output,
                      Heartbeat& heartbeat) {
-  const auto [asked, oracles_off, choices] = Decoder(request).next<RunRequest>();
+  const auto [asked, oracles_off, choices, core_directory, core_host] = Decoder(request).next<RunRequest>();
   Recording recording;
   Story story;
   RunSettings settings;
   settings.seed = asked.seed;
   settings.oracles_off = oracles_off;
+  settings.core_directory = core_directory;
+  settings.core_host = core_host;
   settings.branch = asked.branch;
   settings.events_max = asked.events_max;
   settings.stop_before_event = asked.stop_before_event;

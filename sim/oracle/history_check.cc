@@ -62,6 +62,15 @@ std::string key_suffix(const checker::Result& result) {
   return fmt::format(" (key {})", checker::to_edn(part->key));
 }
 
+/// The reason names only the first element that is wrong.
+std::string count_suffix(const checker::Result& result) {
+  std::string text;
+  for (const checker::Tally& tally : result.tallies)
+    if (tally.weight == checker::Weight::Wrong && tally.count > 1)
+      text += fmt::format(" ({} {} in all)", tally.count, tally.word);
+  return text;
+}
+
 }  // namespace
 
 void narrow_to_first_violation(checker::History& history, checker::Result& result,
@@ -88,14 +97,21 @@ void narrow_to_first_violation(checker::History& history, checker::Result& resul
   result = std::move(*explained);
 }
 
+std::optional<std::string> model_flag(const std::string& model, std::string_view flag) {
+  const std::size_t at = model.find(fmt::format(" {} ", flag));
+  if (at == std::string::npos) return std::nullopt;
+  const std::size_t begin = at + flag.size() + 2;
+  return model.substr(begin, model.find(" --", begin) - begin);
+}
+
 checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init) {
   checker::CheckOptions options;
   options.model = model.substr(0, model.find(' '));
-  const std::string_view flag = std::string_view(model).substr(options.model.size());
-  constexpr std::string_view kLevelFlag = " --level ";
-  if (flag.starts_with(kLevelFlag)) options.level = checker::level_of(flag.substr(kLevelFlag.size()));
-  if (flag == " --cas-fail differs") options.cas_fail = checker::CasFail::Differs;
+  if (const auto level = model_flag(model, "--level")) options.level = checker::level_of(*level);
+  if (model_flag(model, "--cas-fail") == "differs") options.cas_fail = checker::CasFail::Differs;
   if (init) options.init = checker::Value::of(*init);
+  if (const auto text = model_flag(model, "--init"))
+    if (auto value = checker::read_value(*text)) options.init = std::move(*value);
   options.deadline = std::chrono::seconds(20);
   return options;
 }
@@ -157,9 +173,10 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
     findings.begin_step(static_cast<std::uint64_t>(step), Event{.at = example.end});
   }
   findings.end_run();
-  findings.violated(
-      rule.name, fmt::format("{}: {}{}", checker::verdict_text(*result), result->reason, key_suffix(*result)),
-      std::string(kRejectedHistory));
+  findings.violated(rule.name,
+                    fmt::format("{}: {}{}{}", checker::verdict_text(*result), result->reason,
+                                key_suffix(*result), count_suffix(*result)),
+                    std::string(kRejectedHistory));
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/oracle/findings.h"
@@ -39,7 +40,10 @@ struct HistoryCheck {
 /// verdict, or an empty string if there is one.
 std::string check_history(const HistoryCheck& input, Findings& findings);
 
-/// `model` is a name, which `--level LEVEL` or `--cas-fail differs` may follow as for pawl-check.
+/// What follows this flag, up to the next one, in a model as checker_options() takes it.
+std::optional<std::string> model_flag(const std::string& model, std::string_view flag);
+/// `model` is a name, which `--level LEVEL`, `--cas-fail differs` and `--init VALUE` may follow as for
+/// pawl-check.
 checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init);
 
 /// The checker may explain any of a history's violations. This replaces a history that is not linearizable,

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "sim/base/strings.h"
+#include "sim/oracle/fault_warnings.h"
 
 namespace pawl::sim {
 namespace {
@@ -55,6 +56,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
                                 ? fmt::format("seed {}", sum.first_seed)
                                 : fmt::format("seeds {} to {}", sum.first_seed, sum.last_seed);
   const std::string floors = sum.floors.below();
+  const std::string warning = fault_warning(sum.floors.totals());
   return fmt::format(
              "{}: {} runs, {} violations, {} unknown, {} low-activity, {}, {} s simulated in {:.1f} s "
              "({:.1f} s of processor), {} requests acknowledged, {} events, {} events per second, "
@@ -67,6 +69,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
              with_commas(
                  static_cast<std::uint64_t>(static_cast<double>(sum.simulated_ms) / 1000.0 / processor))) +
          performance_text(sum.performance) +
+         (warning.empty() ? "" : fmt::format("WARNING   {}: {}\n", scenario_path, warning)) +
          (floors.empty() ? "" : fmt::format("UNKNOWN   {}: {}\n", scenario_path, floors));
 }
 

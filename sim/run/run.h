@@ -73,6 +73,10 @@ struct RunSettings {
   bool is_trial = false;
   /// An isolated runner asks this while the run is under way, and abandons the run once it is true.
   std::function<bool()> should_stop{};
+  /// Where external programs that get a fatal signal leave their core files; empty: nowhere.
+  std::string core_directory{};
+  /// With stop_before_event: the processes of the host with this name then write core files too.
+  std::string core_host{};
 };
 
 struct RunResult {

@@ -329,6 +329,7 @@ void World<S>::too_late() {
 
 template <System S>
 void World<S>::begin_faults() {
+  nemesis_.set_pace(plan_.span.burst, plan_.span.quiet);
   nemesis_.begin();
   begin_stage(Stage::Faults, plan_.span.faults);
 }

@@ -23,6 +23,7 @@ FaultPlan draw_fault(const proto::Fault& fault, std::uint32_t place, std::span<c
   plan.aims = aims_of(fault, aims);
   for (const std::string& name : fault.at()) plan.points.push_back(point_called(name).value());
   plan.message_types.assign(fault.at_message().begin(), fault.at_message().end());
+  plan.host_names.assign(fault.hosts().begin(), fault.hosts().end());
   if (plan.kind == FaultKind::HoldMessages && plan.message_types.empty())
     plan.message_types.emplace_back(kAnyMessageType);
   return plan;
@@ -107,6 +108,8 @@ SpanPlan draw_span(const proto::Span& span, Duration timeout, Stream& choices) {
   SpanPlan plan;
   plan.warmup = milliseconds(one_of("warmup", span.warmup_ms(), std::int64_t{1000}, choices));
   plan.faults = milliseconds(one_of("faults", span.faults_ms(), std::int64_t{15'000}, choices));
+  plan.burst = milliseconds(one_of("burst", span.burst_ms(), std::int64_t{3'000}, choices));
+  plan.quiet = milliseconds(one_of("quiet", span.quiet_ms(), std::int64_t{0}, choices));
   plan.recover = timeout * span.recover_timeouts();
   plan.converge = timeout * span.converge_timeouts();
   plan.minority_away_ppm = std::uint64_t{span.minority_away_percent()} * 10'000;

@@ -123,6 +123,9 @@ struct FaultPlan {
   std::vector<std::uint32_t> points{};
   /// Instead of points, the types of message that it waits for, or kAnyMessageType.
   std::vector<std::string> message_types{};
+  /// The hosts that the scenario names for it, and their numbers, which the system sets. Empty: any.
+  std::vector<std::string> host_names{};
+  std::vector<std::uint32_t> hosts{};
 
   bool waits_for_a_step() const { return !points.empty() || !message_types.empty(); }
 };
@@ -140,6 +143,9 @@ struct SpanPlan {
   std::uint64_t away_max = UINT64_MAX;
   /// For all the final reads together.
   Duration final_reads = seconds(120);
+  /// Faults begin only in bursts, which quiet stretches separate.
+  Duration burst = seconds(3);
+  Duration quiet{};
 };
 
 /// A run in which the figure of that name stays below this proves nothing.

@@ -33,7 +33,8 @@ std::int64_t largest(const pb::FieldDescriptor& field) {
 }
 
 std::int64_t smallest(const pb::FieldDescriptor& field, std::span<const std::string_view> from_1) {
-  static constexpr std::array<std::string_view, 4> kFrom1{"every_ms", "slow_factor", "count", "timeout_ms"};
+  static constexpr std::array<std::string_view, 5> kFrom1{"every_ms", "burst_ms", "slow_factor", "count",
+                                                          "timeout_ms"};
   const auto& name = field.name();
   if (name == "wall_off_ms" || name == "jump_ms") return -kMillisMax;
   if (name == "drift_ppm_max") return 0;
@@ -66,6 +67,11 @@ std::string check_points(const proto::Fault& fault, MessageTypes types) {
     if (!point_called(name))
       return fmt::format("there is no coverage point {:?}; `run --marks` lists them", name);
   return {};
+}
+
+bool has_server_block(const pb::Message& message) {
+  const auto* const scenario = dynamic_cast<const proto::PlainScenario*>(&message);
+  return scenario != nullptr && !scenario->server().empty();
 }
 
 class Numbers {
@@ -166,6 +172,8 @@ Complaint check_faults(const Spot& top, const pb::RepeatedPtrField<proto::Fault>
     const proto::Fault& fault = faults.Get(i);
     if (fault.kind() == proto::Fault::CLOCK_JUMP && fault.jump_ms().empty())
       return complaint_at(top, "fault", i, "fault: CLOCK_JUMP needs jump_ms { min: .. max: .. }");
+    if (!fault.hosts().empty() && !has_server_block(top.message))
+      return complaint_at(top, "fault", i, "fault: hosts is only for scenarios of real servers");
     if (const std::string error = check_points(fault, types); !error.empty())
       return complaint_at(top, "fault", i, "fault: " + error);
     if (const std::string word = first_unknown_aim(fault, aims); !word.empty())

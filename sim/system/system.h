@@ -98,6 +98,9 @@ struct Woken {};
 struct Leave {
   /// The reason is a write that failed.
   bool has_disk_failed = false;
+  /// Only for a system with kSurvivesFailedWrites: all writes under way have failed, but later ones will
+  /// work.
+  bool has_disk_recovered = false;
 };
 
 template <class S>

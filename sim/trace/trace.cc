@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
+
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 
@@ -20,6 +23,20 @@ void Trace::died(SimTime at, HostId host, Story::WritesAtDeath writes) {
   hash_.add(writes.lost);
   if (story_ != nullptr) story_->died(at, number_of(host), writes);
   tell(at, host, [&] { return fmt::format("DIES; {} writes are lost", writes.lost); });
+}
+
+void Trace::lost_power(SimTime at, HostId host, Story::WritesAtDeath writes,
+                       std::span<const std::string_view> losses) {
+  constexpr std::size_t kListedMax = 1'000;
+  hash_.add(writes.lost);
+  if (story_ != nullptr) story_->died(at, number_of(host), writes);
+  tell(at, host, [&] {
+    return losses.empty() ? std::string("DIES; its files survive as they are")
+                          : fmt::format("DIES; the power cut destroys {} unsynced {}", losses.size(),
+                                        losses.size() == 1 ? "change" : "changes");
+  });
+  for (const std::string_view loss : losses.first(std::min(losses.size(), kListedMax)))
+    tell(at, host, [&] { return single_line(loss); });
 }
 
 void Trace::became_durable(SimTime at, HostId host, std::uint64_t number) {

@@ -53,6 +53,9 @@ class Trace {
 
   void started(SimTime at, HostId host, std::uint64_t life);
   void died(SimTime at, HostId host, Story::WritesAtDeath writes);
+  /// As died(), with a line for each range of a file or change of a name that is lost.
+  void lost_power(SimTime at, HostId host, Story::WritesAtDeath writes,
+                  std::span<const std::string_view> losses);
   void became_durable(SimTime at, HostId host, std::uint64_t number);
 
   /// A message arrived or was lost; it is known by the number that S::tell_sent gave its flight.

@@ -75,6 +75,12 @@ class Disk {
   /// The next write that ends fails (EIO, EROFS), and none is begun after it as long as the process lives.
   void set_failing(bool is_failing) { is_failing_ = is_failing; }
   bool has_failed() const { return has_failed_; }
+  /// After a failure: the writes that were waiting are gone, and the disk takes new ones.
+  void recover() {
+    waiting_.clear();
+    writing_ = 0;
+    is_failing_ = has_failed_ = false;
+  }
 
  private:
   std::uint64_t leave_writes_behind();

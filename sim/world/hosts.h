@@ -148,6 +148,7 @@ class Hosts final : public Victims {
   void wake(Host& host, SimTime at);
   enum class Death : std::uint8_t { PowerCut, ProcessOnly };
   void die(Host& host, Duration down, Death death = Death::PowerCut);
+  void tell_death(const Host& host, Story::WritesAtDeath writes);
   void execute_doom(Host& host);
   bool is_fitting(const Host& host, const Effects<S>& effects) const;
   bool follows(const Host& host, HostId leader) const;
@@ -251,7 +252,11 @@ void Hosts<S>::end_write(Host& host, const Event& event) {
     PAWL_SOMETIMES("disk.write-of-a-leader-fails", host.standing.leads);
     PAWL_SOMETIMES("disk.write-of-a-follower-fails", !host.standing.leads);
     parts_.trace.tell(event.at, host.id, [] { return std::string("its write fails"); });
-    feed(host.id, Leave{.has_disk_failed = true});
+    bool recovers = false;
+    if constexpr (requires { requires S::kSurvivesFailedWrites; })
+      recovers = host.choices->chance("disk.fails_once", 500'000);
+    if (recovers) host.disk.recover();
+    feed(host.id, Leave{.has_disk_failed = true, .has_disk_recovered = recovers});
   }
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -28,8 +29,7 @@ void Hosts<S>::die(Host& host, Duration down, Death death) {
   const std::uint64_t given = host.disk.waiting();
   if (death == Death::ProcessOnly) host.disk.write_back();
   const std::uint64_t lost = host.disk.crash();
-  counts_.lost_writes += lost;
-  parts_.trace.died(parts_.queue.now(), host.id, {.given = given, .lost = lost});
+  tell_death(host, {.given = given, .lost = lost});
   // Beyond what the others can make good, whoever looks after the host has a sound copy.
   PAWL_SOMETIMES("disk.damage-needs-a-copy", host.disk.is_damaged() && !can_heal);
   if (host.disk.is_damaged() && can_heal) {
@@ -49,6 +49,20 @@ void Hosts<S>::die(Host& host, Duration down, Death death) {
   for (const Host& peer : hosts_)
     if (kTellsPeers && peer.id != host.id) parts_.network.hang_up(host.id, host.life, peer.id);
   if (down.ns >= 0) plan(host, parts_.queue.now() + down, EventKind::Start);
+}
+
+/// An image with `losses` knows better than the count of writes under way what the crash has destroyed.
+template <System S>
+void Hosts<S>::tell_death(const Host& host, Story::WritesAtDeath writes) {
+  if constexpr (requires { host.disk.image().losses.front().text; }) {
+    std::vector<std::string_view> losses;
+    for (const auto& loss : host.disk.image().losses) losses.emplace_back(loss.text);
+    counts_.lost_writes += losses.size();
+    parts_.trace.lost_power(parts_.queue.now(), host.id, writes, losses);
+  } else {
+    counts_.lost_writes += writes.lost;
+    parts_.trace.died(parts_.queue.now(), host.id, writes);
+  }
 }
 
 template <System S>

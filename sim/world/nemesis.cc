@@ -26,7 +26,13 @@ Nemesis::Nemesis(const Parts& parts)
   }
 }
 
+void Nemesis::set_pace(Duration burst, Duration quiet) {
+  burst_ = burst;
+  quiet_ = quiet;
+}
+
 void Nemesis::begin() {
+  began_ = parts_.queue.now();
   for (std::uint32_t i = 0; i < actors_.size(); ++i) {
     const Range every = actors_[i].plan->every_ms;
     plan_next(i, actors_[i].choices->millis("fault.first", {0, every.max}, Quiet::Most));
@@ -37,8 +43,21 @@ void Nemesis::plan_next(std::uint32_t index, Duration after) {
   parts_.queue.plan_in(after, EventKind::FaultBegins, 0, index, 0);
 }
 
+/// In a quiet stretch, puts the fault off until some time in the next burst.
+bool Nemesis::waits_for_burst(std::uint32_t index) {
+  if (quiet_.ns == 0) return false;
+  const std::int64_t period = burst_.ns + quiet_.ns;
+  const std::int64_t passed = (parts_.queue.now() - began_).ns % period;
+  if (passed < burst_.ns) return false;
+  const Range within_burst{0,
+                           std::min(actors_[index].plan->every_ms.max, burst_.ns / milliseconds(1).ns - 1)};
+  plan_next(index, nanoseconds(period - passed) +
+                       actors_[index].choices->millis("fault.first", within_burst, Quiet::Most));
+  return true;
+}
+
 void Nemesis::happens(const Event& event) {
-  if (is_over_) return;
+  if (is_over_ || (event.kind == EventKind::FaultBegins && waits_for_burst(event.slot))) return;
   Actor& actor = actors_[event.slot];
   if (event.kind == EventKind::FaultBegins)
     return actor.plan->waits_for_a_step() ? traps_.set(event.slot, *actor.plan, *actor.choices)
@@ -181,7 +200,7 @@ void Nemesis::end(const std::vector<HostId>& away, Absence how) {
   how_away_ = how;
   for (Actor& actor : actors_) heal(actor);
   parts_.links.become_perfect();
-  for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n) {
+  for (std::uint64_t n = 1; n <= parts_.hosts.network_size(); ++n) {
     const HostId host{n};
     parts_.hosts.pardon(host);
     const bool is_away = std::find(away.begin(), away.end(), host) != away.end();
@@ -251,16 +270,25 @@ void Nemesis::cut(Actor& actor, HostId from, HostId to, Cut why) {
 
 HostId Nemesis::any_host(Actor& actor) {
   if (actor.trapped.host != kNoHost) return actor.trapped.host;
+  if (const std::vector<std::uint32_t>& named = actor.plan->hosts; !named.empty())
+    return HostId{named[actor.choices->choose("fault.node", named.size())]};
   const HostId leader = parts_.hosts.leader();
   if (leader != kNoHost && actor.choices->chance("fault.takes_leader", actor.plan->leader_ppm)) return leader;
   return HostId{1 + actor.choices->choose("fault.node", parts_.hosts.size())};
 }
 
+/// A fault that names its hosts does not prefer the leader.
+HostId Nemesis::leader_for(const Actor& actor) const {
+  return actor.plan->hosts.empty() ? parts_.hosts.leader() : kNoHost;
+}
+
 bool Nemesis::cut_halves(Actor& actor) {
   const std::uint32_t size = parts_.hosts.network_size();
   if (size < 2) return false;
+  std::uint64_t sides = 0;
+  for (const std::uint32_t host : actor.plan->hosts) sides |= std::uint64_t{1} << (host - 1);
   // Every split but "all on one side" is as likely.
-  const std::uint64_t sides = 1 + actor.choices->choose("fault.sides", (std::uint64_t{1} << (size - 1)) - 1);
+  if (sides == 0) sides = 1 + actor.choices->choose("fault.sides", (std::uint64_t{1} << (size - 1)) - 1);
   for (std::uint64_t a = 1; a <= size; ++a)
     for (std::uint64_t b = 1; b <= size; ++b)
       if (((sides >> (a - 1)) & 1U) != ((sides >> (b - 1)) & 1U))
@@ -270,7 +298,7 @@ bool Nemesis::cut_halves(Actor& actor) {
 }
 
 bool Nemesis::cut_one_way(Actor& actor) {
-  const std::uint32_t size = parts_.hosts.size();
+  const std::uint32_t size = actor.plan->hosts.empty() ? parts_.hosts.size() : parts_.hosts.network_size();
   if (size < 2) return false;
   // One node that is not heard, one that does not hear, or a single link.
   const std::uint64_t way = actor.choices->choose("fault.way", 3);
@@ -330,6 +358,10 @@ bool Nemesis::crash_loop(std::uint32_t index) {
 }
 
 bool Nemesis::crash_all(Actor& actor, Duration down) {
+  actor.host = kNoHost;
+  for (const std::uint32_t host : actor.plan->hosts)
+    parts_.hosts.kill(HostId{host}, down + actor.choices->millis("fault.apart", {0, 300}, Quiet::Least));
+  if (!actor.plan->hosts.empty()) return true;
   std::uint32_t up_count = 0;
   for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n) up_count += parts_.hosts.is_up(HostId{n}) ? 1 : 0;
   PAWL_STRIKES("fault.all-nodes-die-at-once", up_count == parts_.hosts.size());
@@ -342,7 +374,6 @@ bool Nemesis::crash_all(Actor& actor, Duration down) {
   for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n)
     left_count += parts_.hosts.is_up(HostId{n}) ? 1 : 0;
   PAWL_SOMETIMES("nemesis.all-nodes-are-down", up_count == parts_.hosts.size() && left_count == 0);
-  actor.host = kNoHost;
   return true;
 }
 
@@ -358,7 +389,7 @@ bool Nemesis::disturb_disk(Actor& actor) {
 /// One disk, often the leader's, or all of them, because they fill alike.
 bool Nemesis::fill_disk(Actor& actor) {
   constexpr std::uint64_t kLittle = 1U << 29U;
-  const std::uint64_t way = actor.choices->choose("fault.way", 3);
+  const std::uint64_t way = actor.plan->hosts.empty() ? actor.choices->choose("fault.way", 3) : 0;
   actor.host = way == 0 ? any_host(actor) : way == 1 ? parts_.hosts.leader() : kNoHost;
   actor.room_bytes = actor.choices->chance("fault.little", 250'000) ? kLittle : 0;
   return way == 2 || actor.host != kNoHost;
@@ -366,7 +397,7 @@ bool Nemesis::fill_disk(Actor& actor) {
 
 bool Nemesis::fail_disk(Actor& actor) {
   actor.host = any_host(actor);
-  const HostId leader = parts_.hosts.leader();
+  const HostId leader = leader_for(actor);
   if (leader != kNoHost && actor.choices->chance("fault.leader", 500'000)) actor.host = leader;
   if (!parts_.hosts.is_up(actor.host) || parts_.hosts.is_paused(actor.host)) return false;
   actor.did_lead = leader == actor.host;
@@ -378,7 +409,7 @@ bool Nemesis::fail_disk(Actor& actor) {
 /// Both ends of every connection of one node, often the leader, believe that the other one is gone.
 bool Nemesis::reset_connections(Actor& actor) {
   actor.host = any_host(actor);
-  const HostId leader = parts_.hosts.leader();
+  const HostId leader = leader_for(actor);
   if (leader != kNoHost && actor.choices->chance("fault.leader", 500'000)) actor.host = leader;
   for (std::uint64_t n = 1; n <= parts_.hosts.network_size(); ++n) {
     if (HostId{n} == actor.host) continue;
@@ -433,7 +464,7 @@ bool Nemesis::strike_host(Actor& actor, Duration lasts) {
     return true;
   }
   // The leader leaves: a follower that does has little to hand over.
-  if (const HostId leader = parts_.hosts.leader(); leader != kNoHost && !parts_.hosts.is_paused(leader))
+  if (const HostId leader = leader_for(actor); leader != kNoHost && !parts_.hosts.is_paused(leader))
     actor.host = leader;
   // It hands over for as long as the fault lasts, and then ends, whether it could or not.
   actor.did_lead = parts_.hosts.leader() == actor.host;

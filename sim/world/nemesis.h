@@ -46,6 +46,8 @@ class Nemesis {
 
   /// From now on faults come.
   void begin();
+  /// They begin only in bursts of this length, with quiet stretches in between.
+  void set_pace(Duration burst, Duration quiet);
   /// Performs an event of kind FaultBegins or FaultEnds.
   void happens(const Event& event);
   /// No more faults; all that stands is healed, every host starts again, and links are perfect. Only the
@@ -114,6 +116,8 @@ class Nemesis {
   void cut_off(HostId host, Absence how);
   void cut_away(HostId from, HostId to);
   HostId any_host(Actor& actor);
+  HostId leader_for(const Actor& actor) const;
+  bool waits_for_burst(std::uint32_t index);
 
   Parts parts_;
   std::vector<Actor> actors_;
@@ -124,6 +128,9 @@ class Nemesis {
   std::vector<HostId> away_;
   Absence how_away_ = Absence::Down;
   std::vector<Link> away_links_;
+  SimTime began_;
+  Duration burst_;
+  Duration quiet_;
 };
 
 }  // namespace pawl::sim

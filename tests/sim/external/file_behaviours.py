@@ -43,7 +43,7 @@ def in_child(action):
     return lambda: (os.read(reader, 999).decode(), os.waitpid(child, 0))[0]
 
 
-def lock(kind, start=0, size=0):
+def lock(kind=fcntl.F_RDLCK, start=0, size=0):
     return struct.pack("hhqqi4x", kind, os.SEEK_SET, start, size, 0)
 
 
@@ -102,8 +102,8 @@ def direct_writes_need_no_alignment():
 @case
 def nodes():
     os.mknod("plain")
-    return call(MKNOD, b"socket", stat.S_IFSOCK | 0o600, 0), [stat.filemode(os.stat(it).st_mode)
-                                                             for it in ("plain", "socket")]
+    made = call(MKNOD, b"socket", stat.S_IFSOCK | 0o600, 0)
+    return made, [stat.filemode(os.stat(it).st_mode) for it in ("plain", "socket")]
 
 
 @case
@@ -311,8 +311,7 @@ def signal_interrupts_lock():
 def process_locks():
     file, parent = new_file("ranges"), os.getpid()
     fcntl.fcntl(file, fcntl.F_SETLK, lock(fcntl.F_WRLCK, 0, 1))
-    holder = in_child(lambda: struct.unpack("24xi4x", fcntl.fcntl(file, fcntl.F_GETLK, lock(fcntl.F_RDLCK))) == (parent,))
-    found = holder()
+    found = in_child(lambda: struct.unpack("24xi4x", fcntl.fcntl(file, fcntl.F_GETLK, lock())) == (parent,))()
     reader, writer = os.pipe()
 
     def take(start):

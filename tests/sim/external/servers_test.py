@@ -14,6 +14,11 @@ from harness import EXAMPLES, HERE, PYTHON, SimTest, main  # noqa: E402
 SERVERS = EXAMPLES / "servers"
 CRASHES = "fault { kind: CRASH every_ms { min: 100 max: 400 } lasts_ms { min: 10 max: 50 } }"
 GREET = "import socket; s = socket.create_connection(('db', 80)); s.send(b'read\\n'); s.recv(9)\n"
+ATTEMPT = """import errno
+def attempt(action, *arguments):
+    try: return action(*arguments)
+    except OSError as error: return errno.errorcode[error.errno]
+"""
 
 
 def block(name, command, more=""):

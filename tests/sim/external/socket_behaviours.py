@@ -146,13 +146,13 @@ def stored_options():
             level, number, *([] if isinstance(value, int) else [len(value)])))
     seconds = struct.pack("ll", 2, 0)
     return ([stored(SOL_SOCKET, f"SO_{name}", value) for name, value in dict(
-                REUSEADDR=5, REUSEPORT=1, KEEPALIVE=5, LINGER=struct.pack("ii", 1, 3), RCVTIMEO=seconds, SNDTIMEO=seconds,
-                SNDBUF=9000, RCVBUF=9000, RCVLOWAT=1, BROADCAST=1, OOBINLINE=1, PRIORITY=3).items()],
+                REUSEADDR=5, REUSEPORT=1, KEEPALIVE=5, LINGER=struct.pack("ii", 1, 3), RCVTIMEO=seconds,
+                SNDTIMEO=seconds, SNDBUF=9000, RCVBUF=9000, RCVLOWAT=1, BROADCAST=1, OOBINLINE=1, PRIORITY=3).items()],
             [stored(socket.IPPROTO_IP, "IP_TOS", 16), stored(socket.IPPROTO_IP, "IP_BIND_ADDRESS_NO_PORT", 1)],
             [stored(socket.IPPROTO_TCP, f"TCP_{name}", value) for name, value in dict(
                 NODELAY=5, CORK=1, QUICKACK=1, NOTSENT_LOWAT=99, DEFER_ACCEPT=1, MAXSEG=500, KEEPIDLE=9, KEEPINTVL=9,
                 KEEPCNT=9, USER_TIMEOUT=9).items()],
-            [stored(socket.IPPROTO_TCP, f"TCP_{name}", -1) for name in ("MAXSEG", "KEEPIDLE", "KEEPCNT", "USER_TIMEOUT")])
+            [stored(socket.IPPROTO_TCP, f"TCP_{it}", -1) for it in ("MAXSEG", "KEEPIDLE", "KEEPCNT", "USER_TIMEOUT")])
 
 
 @case

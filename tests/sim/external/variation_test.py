@@ -1,4 +1,7 @@
-"""The seed varies what Linux varies, and the real machine varies nothing. Usage: variation_test.py PAWL_SIM [TEST...]"""
+"""The seed varies what Linux varies, and the real machine varies nothing.
+
+Usage: variation_test.py PAWL_SIM [TEST...]
+"""
 
 import os
 import re
@@ -8,11 +11,12 @@ import tempfile
 sys.dont_write_bytecode = True
 
 from harness import NODE, main  # noqa: E402
-from servers_test import CRASHES, ServerTest, block, driver, python, server  # noqa: E402
+from servers_test import ATTEMPT, CRASHES, ServerTest, block, driver, python, server  # noqa: E402
 
 READER = """
 import socket
-link = socket.create_server(('', 80)).accept()[0]
+listener = socket.create_server(('', 80))
+link = listener.accept()[0]
 while True:
     sizes, request = [], b''
     while not request.endswith(b'.'):
@@ -59,7 +63,7 @@ class Quick(ServerTest):
         script.write_text(LOOK)
         script.chmod(0o755)
         self.scenario(server(), driver(), block("check", "/data/look", 'files: "look"'), faults_ms=100)
-        node = ["sh", "-c", 'cp "$0" look && "$PWD/look" && exec "$@"', str(script), *NODE, "echo", ""]
+        node = ["sh", "-c", 'cp "$0" "$PWD/" && "$PWD/look" && exec "$@"', str(script), *NODE, "echo", ""]
         for arguments, command in (("s.textproto", ()), ("-w echo --time-limit 0.1 --node-count 1", node)):
             def look(seed):
                 trace = self.sim(f"replay --seed {seed} {arguments}", command)
@@ -78,7 +82,7 @@ class Quick(ServerTest):
         before = os.stat(real)
         attempts = f"""
 import os
-from behaviours import attempt
+{ATTEMPT}
 os.symlink({str(real)!r}, 'link'); file = os.open('link', os.O_RDONLY); open('own', 'w')
 print('errors', attempt(open, 'link', 'w'), attempt(os.truncate, 'link', 0), attempt(os.fchmod, file, 0),
       attempt(os.utime, file), attempt(os.unlink, {str(real)!r}), attempt(os.rmdir, '/tmp'), os.access('link', os.W_OK),

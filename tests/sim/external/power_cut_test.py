@@ -1,0 +1,125 @@
+"""The simulated disk is as harsh as ext4, and no harsher. Usage: power_cut_test.py PAWL_SIM [TEST...]
+
+Each story of disk_stories.py has a set of states that a power cut may leave. The simulator must leave all of them and
+no others, and real ext4 one of them. A copy of a mounted loop device's image is a power cut.
+"""
+
+import re
+import shlex
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+
+from harness import HERE, PYTHON, main  # noqa: E402
+from servers_test import ATTEMPT, ServerTest, block, driver, python, server  # noqa: E402
+
+STORIES = HERE / "disk_stories.py"
+# Of the files `file`, `new`, `other` and `pages`, each page is old, new or torn.
+STATES = {
+    "unsynced": {"file=o", "file=n", "file=t"},
+    "fsync": {"file=n"},
+    "append_and_fdatasync": {"file=on"},
+    "new_file_and_fsync": {"file=o new=n"},
+    "new_file_and_directory_fsync": {"file=o new=", "file=o new=n", "file=o new=t"},
+    "replace": {"file=o", "file=o new=n", "file=n"},
+    "replace_and_directory_fsync": {"file=n"},
+    "fsync_and_replace": {"file=o new=n", "file=n"},
+    "rename_to_a_new_name": {"file=o other=", "file=o other=n", "file=o other=t"},
+    "unlink": {"file=o", ""},
+    "unlink_and_fsync_of_another_directory": {""},
+    "truncate_and_fsync": {"file="},
+    "msync_one_page": {"file=o pages=no", "file=o pages=nn", "file=o pages=nt"},
+    "dsync_one_page": {"file=o pages=no", "file=o pages=nn", "file=o pages=nt"},
+}
+LISTEN = python("import socket; s = socket.create_server(('', 80))\nwhile True: s.accept()[0].send(b'x')")
+
+
+def states_in(text, story):
+    return {re.sub(r" ?pages=$", "", it) for it in re.findall(f'survives {story} "(.*)"', text)}
+
+
+def fault(kind, lasts_ms):
+    times = f"every_ms {{ min: 200 max: 200 }} lasts_ms {{ min: {lasts_ms} max: {lasts_ms} }}"
+    return f"fault {{ kind: {kind} aim: NOW {times} }}"
+
+
+class Rules(ServerTest):
+    def test_what_a_power_cut_leaves(self):
+        run = f"{shlex.join(PYTHON)} /data/disk_stories.py"
+        for story, states in STATES.items():
+            with self.subTest(story):
+                command = (f"[ -d w ] && (cd w; {run} look {story}); rm -rf w; mkdir w; cd w; "
+                           f"{run} prepare {story}; sync; {run} act {story}; exec {LISTEN}")
+                waiter = driver(f"import time; time.sleep({7 if len(states) > 1 else 1.5})")
+                trace = self.replay(server(command, f'files: "{STORIES}"'), waiter, fault("CRASH", 1), faults_ms=9000,
+                                    warmup_ms=100)
+                self.assertEqual(states, states_in(trace, story))
+
+    def test_a_full_disk_takes_what_is_allocated(self):
+        fill = ATTEMPT + """
+import os, time
+files = [os.open(name, os.O_RDWR | os.O_CREAT) for name in 'abc']
+os.write(files[0], bytes(100)); os.posix_fallocate(files[1], 0, 8192); os.ftruncate(files[2], 8192)
+while os.statvfs('.').f_bavail: time.sleep(0.01)
+print('full', attempt(os.writev, files[0], [bytes(3000)] * 2), attempt(os.write, files[0], b'x'),
+      attempt(os.pwrite, files[0], bytes(50), 0), attempt(os.pwrite, files[1], bytes(9000), 100),
+      attempt(os.write, files[2], b'x'), attempt(os.posix_fallocate, files[1], 0, 99), attempt(os.mkdir, 'd'))"""
+        for rules, says in (("ext4", "3996 ENOSPC 50 8092 ENOSPC None ENOSPC"),
+                            ("posix", "ENOSPC ENOSPC 50 8092 ENOSPC None ENOSPC")):
+            self.replay(server(f"{python(fill)} & exec {LISTEN}"), driver("import time; time.sleep(3)"),
+                        fault("FULL_DISK", 200), f'file_system: "{rules}"', faults_ms=4000, warmup_ms=100,
+                        says=f"log: full {says}\n")
+
+    def test_a_failed_sync_may_drop_its_pages(self):
+        retry = ATTEMPT + """
+import os, time
+file = os.open('f', os.O_RDWR | os.O_CREAT); other = os.open('f', os.O_RDONLY)
+while True:
+    os.pwrite(file, b'old', 0)
+    if attempt(os.fsync, file): time.sleep(0.01); continue
+    os.pwrite(file, b'newer', 0)
+    if attempt(os.fsync, file):
+        print('after EIO', os.pread(file, 3, 0), *(attempt(os.fsync, it) for it in (file, other, other))); break
+    time.sleep(0.01)"""
+        trace = self.replay(server(f"while {python(retry)}; do :; done & exec {LISTEN}"),
+                            block("driver", python("import socket, time\nwhile True: time.sleep(1); "
+                                                   "socket.socket().connect_ex(('db', 80))")),
+                            fault("FAILED_DISK", 20), faults_ms=9000, warmup_ms=100)
+        self.assertEqual({"b'old' None EIO None", "b'new' EIO EIO EIO"}, set(re.findall("after EIO (.*)", trace)))
+        self.assertRegex(trace, "db lost bytes 0 to 4 of f, written by pwrite at .*: their fsync failed")
+
+
+class RealExt4(ServerTest):
+    def mount(self, image):
+        place = image.with_suffix("")
+        place.mkdir()
+        mounted = subprocess.run(["mount", "-o", "loop", image, place], capture_output=True, text=True)
+        if mounted.returncode != 0:
+            self.skipTest(f"nothing can be mounted here: {mounted.stderr}")
+        self.addCleanup(subprocess.run, ["umount", place], check=True)
+        return place
+
+    def test_ext4_leaves_a_state_that_the_simulator_knows(self):
+        def run(place, *arguments):
+            return subprocess.check_output([*PYTHON, "-B", STORIES, *arguments], cwd=place, text=True)
+        image = self.directory / "disk.img"
+        try:
+            subprocess.run(["/sbin/mkfs.ext4", "-q", "-b", "4096", image, "64M"], check=True, capture_output=True)
+        except FileNotFoundError:
+            self.skipTest("nothing can be mounted here: mkfs.ext4 is not installed")
+        disk = self.mount(image)
+        run(disk, "prepare")
+        for story, states in STATES.items():
+            with self.subTest(story):
+                subprocess.run(["sync", "-f", disk], check=True)
+                run(disk, "act", story)
+                copy = self.directory / f"{story}.img"
+                subprocess.run(["cp", "--sparse=always", image, copy], check=True)
+                [state] = states_in(run(self.mount(copy), "look", story), story)
+                print(story, "leaves", state)
+                self.assertIn(state, states)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,205 @@
+"""What real servers must do to pass, and what the evidence says if they do not.
+
+Usage: verdicts_test.py PAWL_SIM [TEST...]
+"""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+
+from harness import NODE, main  # noqa: E402
+from servers_test import CRASHES, ServerTest, block, driver, program, python, register, server  # noqa: E402
+
+# It answers each request with what REPLY makes of it. None is no answer.
+SERVER = """
+import os, socket
+again = os.environ['PAWL_START'] != '1'
+listener, links = socket.create_server(('', 80)), []
+while True:
+    links.append(link := listener.accept()[0])
+    try:
+        request = link.recv(9).decode()
+        if (reply := REPLY) is not None: link.send(reply.encode())
+    except OSError: pass
+"""
+CLIENT = """
+import itertools, json, os, socket, time
+def note(kind, f): print(json.dumps({'type': kind, 'f': f, 'value': [1, 2] if f == 'cas' else 1}),
+                         file=open(os.environ['PAWL_HISTORY'], 'a')) if HAS_HISTORY else None
+for turn in itertools.count():
+    f = FUNCTION
+    time.sleep(0.1); note('invoke', f)
+    try:
+        link = socket.create_connection(('db', 80), TIMEOUT); link.send(f.encode())
+        note(link.recv(9).decode() or 'info', f)
+    except OSError: note('info', f)
+"""
+ONE_CRASH = "fault { kind: CRASH aim: NOW every_ms { min: 300 max: 300 } lasts_ms { min: 5000 max: 5000 } }"
+CRASHER = """
+#include <pthread.h>
+#include <unistd.h>
+void* waits_for_ever(void* unused) { for (;;) pause(); }
+void reads_null(int* place) { *place = 1; }
+int main(void) { pthread_t other; pthread_create(&other, 0, waits_for_ever, 0); usleep(300000); reads_null(0); }
+"""
+
+
+def answering(reply):
+    return server(python(SERVER.replace("REPLY", reply)))
+
+
+def calling(function="'read'", timeout=0.3, has_history=True):
+    code = CLIENT.replace("FUNCTION", function).replace("TIMEOUT", str(timeout))
+    model = 'model: "register --init 1"' if has_history else ""
+    return block("driver", python(code.replace("HAS_HISTORY", str(has_history))), model)
+
+
+def beside_server(command, more=""):
+    return server(f"({command}) & exec {program('serve')}", more)
+
+
+def checks(*lines):
+    return block("check", "; sleep 0.1; ".join(f"printf '{line}' >> $PAWL_HISTORY" for line in lines))
+
+
+class Verdicts(ServerTest):
+    def expect(self, *cases):
+        for blocks, code, says in cases:
+            with self.subTest(says):
+                self.replay(*blocks, "timeout_ms: 400", code=code, says=says, faults_ms=500, warmup_ms=400)
+
+
+class Quick(Verdicts):
+    def test_a_server_must_answer_after_the_faults(self):
+        self.expect(([answering("None if again else 'ok'"), calling(), ONE_CRASH], 1,
+                     r"serves-again .*read succeeded before, but all \d+ tries in the 4000 ms after the faults"),
+                    ([answering("'ok'"), calling(), ONE_CRASH], 0, "run passed"))
+
+    def test_a_crash_leaves_a_core_file_and_a_stack(self):
+        (self.directory / "crasher.c").write_text(CRASHER)
+        subprocess.run(["cc", "-g", "-pthread", "-o", "crasher", "crasher.c"], cwd=self.directory, check=True)
+        self.scenario(beside_server("./crasher", 'files: "crasher"'), driver("import time; time.sleep(9)"))
+        found = self.sim("run s.textproto", code=1, says="crash .*db has a process, crasher, .* by SIGSEGV")
+        step = int(re.search(r"at step (\d+)", found)[1]) - 1
+        stopped = self.sim(f"replay s.textproto --quiet --stop-at-step {step} --core db", code=2,
+                           says=f"stopped after step {step} ")
+        cores = [len(re.findall("core file: gdb .*-(?:crasher|python)", it)) for it in (found, stopped)]
+        self.assertEqual([1, 2], cores)
+        self.sim("replay s.textproto --quiet --stop-at-step 9 --core nobody", code=64, says="the hosts are: db, c1")
+        if not shutil.which("gdb"):
+            self.skipTest("gdb is not installed")
+        for output, frame in ((found, r"#0 .*reads_null \(place=0x0\) at crasher.c:5"),
+                              (stopped, "in main .*crasher.c:6")):
+            stack = (self.directory / re.search("stack: (.*crasher.*)", output)[1]).read_text()
+            self.assertRegex(stack, frame)
+            self.assertRegex(stack, "in waits_for_ever .*crasher.c:4")
+
+
+class Slow(Verdicts):
+    def test_what_counts_as_service(self):
+        both = "['read', 'write'][turn % 2]"
+        self.expect(
+            ([answering("'fail' if again and request == 'write' else 'ok'"), calling(both), ONE_CRASH], 1,
+             "serves-again .*write succeeded before"),
+            ([answering("'fail' if again and request == 'write' else 'ok'"),
+              calling(f"{both} if turn < 3 else 'read'"), ONE_CRASH], 0, "run passed"),
+            ([answering("None if again else 'ok'"), calling(timeout=None), ONE_CRASH], 2,
+             "UNKNOWN .*c1 (began no call after the first fault|has waited for its read)"),
+            ([answering("'ok'"), calling("'read' if turn < 2 else time.sleep(999)"), ONE_CRASH], 2,
+             "UNKNOWN .*c1 began no call after the first fault"),
+            ([answering("None if again else 'ok'"), calling(has_history=False), ONE_CRASH], 1,
+             "serves-again .*no server has sent a driver anything since the last restart"),
+            ([answering("'ok'"), calling(has_history=False), ONE_CRASH], 0, "run passed"),
+            ([server(), driver("import time; time.sleep(999)"), ONE_CRASH], 2, "c1 sent nothing after the last"),
+            ([answering("None if again else 'ok'"), driver("import time; time.sleep(0.8)"), ONE_CRASH], 0, "passed"))
+
+    def test_a_refused_compare_and_set_is_an_answer(self):
+        client = calling("'cas' if turn else 'read'")
+        once = "'fail' if len(links) > 2 or again else 'ok'"
+        self.expect(([answering(once), client, ONE_CRASH], 0, "run passed"),
+                    ([answering(once), client.replace("--init 1", "--init 7"), ONE_CRASH], 1, "not linearizable"),
+                    ([answering(once), client.replace("--init 1", "--init ["), ONE_CRASH], 65, "must be EDN"))
+
+    def test_the_last_line_of_a_history(self):
+        invoke, read = r'{"type": "invoke", "f": "read"}\n', '{"type": "ok", "f": "read", "value": 999}'
+        self.expect(([server(), register(), checks(invoke, read)], 1, "not linearizable"),
+                    ([server(), register(), checks(invoke, read[:20])], 2, "check left an unfinished line"))
+
+    def test_which_signals_violate_crash(self):
+        idle = driver("import time; time.sleep(0.5)")
+        failing = "fault { kind: FAILED_DISK every_ms { min: 1 max: 1 } lasts_ms { min: 3000 max: 3000 } }"
+
+        def after_error(action):
+            return server(f"{program('serve')} & exec " + python(
+                "import os, time\nwhile True:\n"
+                "    try: os.write(f := os.open('f', os.O_RDWR | os.O_CREAT), b'x'); os.fsync(f); time.sleep(0.05)\n"
+                f"    except OSError: {action}"))
+        self.expect(*(([beside_server(f"sh -c 'kill -{name} $$'"), idle], 1, f"crash .*killed by SIG{name}")
+                      for name in ("SEGV", "BUS", "ILL", "FPE", "ABRT")),
+                    ([beside_server("sleep 9 & sleep 0.1; kill -SEGV $!; wait"), idle], 0, "run passed"),
+                    ([beside_server("sh -c 'kill -KILL $$'"), idle], 0, "run passed"),
+                    ([beside_server("sh -c 'kill -SEGV $$'", 'may_crash: ["sh", "dash"]'), idle], 0, "by SIGSEGV"),
+                    ([after_error("os.abort()"), idle, failing], 0, "(?s)SIGABRT.*run passed"),
+                    ([after_error("os.kill(os.getpid(), 11)"), idle, failing], 1, "crash .*SIGSEGV"),
+                    ([server("sleep 99 &"), idle], 1, "status 0; it seems to have gone into the background"),
+                    ([server("echo ERROR: bad; seq 9; exit 3"), idle], 1,
+                     r"its last errors: ERROR: bad; it last printed: 7 \| 8 \| 9"))
+        self.fails("-w echo", ["sh", "-c", "sh -c 'kill -BUS $$'; exec \"$@\"", "sh", *NODE, "echo", ""],
+                   r"crash .*n\d has a process, \w+, that was killed by SIGBUS")
+
+    def test_faults_that_name_hosts(self):
+        times = "every_ms { min: 100 max: 200 } lasts_ms { min: 50 max: 100 }"
+        for kind in ("CRASH", "KILL_PROCESS", "CRASH_ALL", "PAUSE", "PARTITION", "ONE_WAY", "RESET"):
+            with self.subTest(kind):
+                trace = self.replay(server(), register(), f'fault {{ kind: {kind} hosts: "c2" {times} }}')
+                self.assertEqual({"--" if kind in ("CRASH_ALL", "PARTITION") else "c2"},
+                                 set(re.findall(r"(\S+) FAULT", trace)))
+                restarted = {it for it in ("db", "c1", "c2") if trace.count(f" {it} runs: ") > 1}
+                self.assertEqual({"c2"} if kind in ("CRASH", "KILL_PROCESS", "CRASH_ALL") else set(), restarted)
+        self.expect(*(([server(), driver(), f"fault {{ {fault} }}"], 65, says) for fault, says in (
+            ('kind: PAUSE hosts: "c9"', "no server or driver has the host"),
+            ('kind: FULL_DISK hosts: "c1"', "cannot strike the driver c1"),
+            ('kind: KILL_LEADER hosts: "db"', "takes no hosts"))))
+        (self.directory / "nodes.textproto").write_text('title: "t" workload: "echo" fault { kind: PAUSE hosts: "n1" }')
+        self.sim("run nodes.textproto", [*NODE, "echo", ""], 65, "only for scenarios of real servers")
+
+    def test_quiet_stretches(self):
+        (self.directory / "s.textproto").write_text("\n".join([
+            'title: "t" span { warmup_ms: 0 faults_ms: 6000 burst_ms: 500 quiet_ms: 2000 }', server(), register(),
+            "fault { kind: PAUSE every_ms { min: 20 max: 50 } lasts_ms { min: 1 max: 9 } }"]))
+        times = [float(it) for it in re.findall(r"(\S+) db FAULT", self.sim("replay s.textproto"))]
+        self.assertEqual(2, sum(later - earlier >= 2 for earlier, later in zip(times, times[1:])))
+
+    def test_the_summary_warns(self):
+        paused = "fault { kind: PAUSE every_ms { min: 300 max: 400 } lasts_ms { min: 2000 max: 2000 } }"
+        for fault, says in (("", "WARNING .*the scenario has no faults"), (paused, r"WARNING .*unavailable for \d\d %"),
+                            (paused.replace("2000", "10"), "times real time\n$")):
+            self.scenario(server(), register(), fault, faults_ms=5000)
+            self.sim("run s.textproto", says=says)
+
+    def test_a_saved_failure_can_move(self):
+        (self.directory / "first/tests").mkdir(parents=True)
+        (self.directory / "first/fail.sh").write_text("exit 3")
+        self.scenario(server(), driver(), 'check { command: "sh fail.sh" files: "fail.sh" }', faults_ms=100)
+        (self.directory / "s.textproto").rename(self.directory / "first/s.textproto")
+        self.sim("minimize first/s.textproto --seconds 1 --no-evidence --save first/tests/saved.textproto", code=1)
+        (self.directory / "first").rename(self.directory / "second")
+        self.sim("run second/tests/saved.textproto --no-evidence", code=1, says="check exited with status 3")
+
+    def test_the_evidence_lists_what_a_power_cut_destroys(self):
+        self.scenario(server(program("serve no-sync")), register(), CRASHES)
+        loss = r"lost bytes 0 to 15 of state, written by pwrite at \d\.\d+ s and never synced"
+        self.sim("run s.textproto --runs 9 --stop", code=1, says=f"not linearizable.*db {loss}")
+        [evidence] = self.directory.glob("pawl-failures/*")
+        trace, timeline = ((evidence / name).read_text() for name in ("trace.txt", "timeline.html"))
+        self.assertRegex(trace, f"DIES; the power cut destroys 1 unsynced change\n.*{loss}")
+        page = json.loads(re.search(r'type="application/json">(.*?)</script>', timeline)[1])
+        self.assertTrue(any(re.match(loss, moment[3]) for moment in page["moments"]))
+
+
+if __name__ == "__main__":
+    main()
