@@ -1,7 +1,7 @@
 # Unmodified programs, which speak Maelstrom's protocol or TCP, as systems under test of pawl-sim.
 find_package(nlohmann_json REQUIRED)
 
-pawl_library(pawl_sim_net net/host_network.cc net/segmentation.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
+pawl_library(pawl_sim_net net/datagram_routing.cc net/host_network.cc net/segmentation.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
 
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_package(PkgConfig REQUIRED)
@@ -13,6 +13,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
                  call_log file_status paths relocation socket_options sockets transfer_call
                  call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
                  cpu_clocks cpuid_trap family resource_limits scheduling
+                 copies datagrams interfaces local_sockets proc_files semaphores shared_segments socket_addresses
                  core_file crash_watch file_attributes file_locks file_names file_rows listings socket_rows)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
