@@ -14,6 +14,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
                  call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
                  cpu_clocks cpuid_trap family resource_limits scheduling
                  copies datagrams interfaces local_sockets proc_files semaphores shared_segments socket_addresses
+                 async_io file_watches interrupter named_pipes spin_loops
                  core_file crash_watch file_attributes file_locks file_names file_rows listings socket_rows)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)

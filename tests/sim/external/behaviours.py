@@ -20,6 +20,7 @@ import threading
 import time
 
 libc = ctypes.CDLL(None, use_errno=True)
+libc.syscall.restype = ctypes.c_long
 FUTEX, WAIT, WAKE = 202, 128, 129
 CASES = []
 case = CASES.append

@@ -323,6 +323,17 @@ def robust_mutex():
 
 
 @case
+def spinning_threads():
+    code = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, mmap.PROT_READ | mmap.PROT_WRITE | mmap.PROT_EXEC)
+    # int spin(int* flag) { do { for (int i = 3; i > 0; --i) _mm_pause(); } while (*flag == 0); return *flag; }
+    code.write(bytes.fromhex("b903000000 f390 ffc9 75fa 8b07 85c0 74ef c3"))
+    spin = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)(ctypes.addressof(ctypes.c_char.from_buffer(code)))
+    flag = ctypes.c_int()
+    later(setattr, flag, "value", 7)
+    return spin(ctypes.addressof(flag))
+
+
+@case
 @in_child
 def limits():
     files, old = resource.RLIMIT_NOFILE, ctypes.create_string_buffer(16)

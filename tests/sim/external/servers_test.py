@@ -1,11 +1,13 @@
 """Real servers through pawl-sim's command line. Usage: servers_test.py PAWL_SIM [TEST...]"""
 
 import json
+import os
 import re
 import shlex
 import shutil
 import subprocess
 import sys
+import threading
 
 sys.dont_write_bytecode = True
 
@@ -87,8 +89,8 @@ os.chown('name', 5, 5)
 ctypes.CDLL(None).setfsuid(5), ctypes.CDLL(None).setfsgid(5)
 print('user', os.getresuid(), os.getegid(), pwd.getpwuid(os.getuid())[0],
       [os.stat(it).st_uid for it in ('name', '/usr')])
-print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/proc/uptime'),
-      refusal(socket.socket, socket.AF_INET6), refusal(socket.socket, socket.AF_INET, socket.SOCK_DGRAM),
+print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/proc/interrupts'),
+      refusal(socket.socket, socket.AF_PACKET), refusal(socket.socket, socket.AF_INET, socket.SOCK_RAW),
       refusal(socket.socket().connect, ('10.0.0.3', 80)))
 print('tasks', refusal(os.stat, '/proc/self/task'), refusal(os.listdir, '/proc/self/task'),
       os.access('/proc/self/task', os.R_OK), os.path.exists(os.path.realpath('/proc/self/exe')))
@@ -97,7 +99,7 @@ print('tasks', refusal(os.stat, '/proc/self/task'), refusal(os.listdir, '/proc/s
         trace = self.replay(server(), driver(look, 'files: "name"'), "start_time: 1900000000")
         self.assertIn("c1 ('10.0.0.1', 80) /data /tmp/own ['own'] 2030 8388608 c1-1 $HOSTNAME", trace)
         self.assertIn("user (1000, 1000, 1000) 1000 pawl [1000, 0]", trace)
-        self.assertIn("EROFS EEXIST ENOENT EAFNOSUPPORT EAFNOSUPPORT ENETUNREACH", trace)
+        self.assertIn("EROFS EEXIST ENOENT EAFNOSUPPORT EPERM ENETUNREACH", trace)
         self.assertIn("tasks ENOENT ENOENT False True", trace)
 
 
@@ -154,7 +156,15 @@ class Verdicts(ServerTest):
                     says="ran an action that")
 
     def test_runs_that_differ_name_the_call(self):
-        self.scenario(server(), driver("import os; print('x' * (int(os.readlink('/proc/self')) % 5000))"))
+        growing, done = self.directory / "growing", threading.Event()
+        growing.touch()
+
+        def grow():
+            while not done.wait(0.001):
+                os.truncate(growing, growing.stat().st_size + 1)
+        threading.Thread(target=grow).start()
+        self.addCleanup(done.set)
+        self.scenario(server(), driver(f"import os; print('x' * os.stat('{growing}').st_size)"))
         self.sim("run s.textproto", code=1, says="deterministic .*first differing system call: `.*c1 call: write of")
 
     def test_what_cannot_be_simulated(self):
@@ -162,9 +172,8 @@ class Verdicts(ServerTest):
             return driver(f"import os; open(os.environ['PAWL_HISTORY'], 'a').write({text!r})", 'model: "register"')
         for blocks, says in (
                 ([server("no-such-server"), driver()], "db exited with status 127: .*not found"),
-                ([server(), driver("import ctypes; ctypes.CDLL(None).shmget(0, 1, 0)")],
-                 "system call shmget in python"),
-                ([server(), driver("socket.socket(socket.AF_UNIX).bind('name')")], "bind in python.*AF_UNIX"),
+                ([server(), driver("import ctypes; ctypes.CDLL(None).msgget(0, 0)")],
+                 "system call msgget in python"),
                 ([server(), history('{"type": "invoke", "f": "read"}\n{"type": "ok", "f": "read"}\n')],
                  "flush the file"),
                 ([server(), history("hello\n")], "is not a JSON or EDN map"),
