@@ -251,7 +251,8 @@ def mappings():
     memory = mmap.mmap(file, 4096)
     memory[:3] = b"abc"
     memory.flush()
-    return os.pread(file, 4, 0), mmap.mmap(file, 4096, prot=mmap.PROT_READ)[:4]
+    return (os.pread(file, 4, 0), mmap.mmap(file, 4096, prot=mmap.PROT_READ)[:4],
+            mmap.mmap(file, 4096, mmap.MAP_PRIVATE)[:4])
 
 
 @case

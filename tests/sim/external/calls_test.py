@@ -6,6 +6,7 @@ PAWL_SIM. With REWRITE=1 in the environment, the reference page is written inste
 """
 
 import collections
+import errno
 import functools
 import itertools
 import json
@@ -162,7 +163,8 @@ class Table(CallsTest):
     def test_refusals(self):
         rows, calls, lines = zip(*self.attempts("refused", "replaced"))
         trace = self.run_attempts(lines)
-        self.assertEqual([row["error"] for row in rows], re.findall("log: result (.*)", trace))
+        self.assertEqual([getattr(errno, row["error"]) for row in rows],
+                         [getattr(errno, name) for name in re.findall("log: result (.*)", trace)])
         gaps = re.findall(r"check the simulator refuses python\S*: (.*)", trace)
         for row, call in zip(rows, calls):
             is_recorded = name_of(row, call) in gaps or f"{call}(0xffffffff)" in gaps and not row["option"]

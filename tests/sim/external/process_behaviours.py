@@ -317,9 +317,13 @@ def robust_mutex():
     libc.pthread_mutexattr_setpshared(attributes, 1)
     libc.pthread_mutexattr_setrobust(attributes, 1)
     libc.pthread_mutex_init(mutex, attributes)
-    holder = sleeper(lambda: libc.pthread_mutex_lock(mutex))
-    later(os.kill, holder, SIGKILL)
-    return libc.pthread_mutex_lock(mutex), libc.pthread_mutex_unlock(mutex), status_of(holder)
+    results = []
+    for end, number in ((lambda: None, SIGKILL), (lambda: None, SIGTERM), (lambda: later(os._exit, 0), 0)):
+        holder = sleeper(lambda: (libc.pthread_mutex_lock(mutex), end()))
+        later(attempt, os.kill, holder, number)
+        results.append((libc.pthread_mutex_lock(mutex), libc.pthread_mutex_consistent(mutex),
+                        libc.pthread_mutex_unlock(mutex), status_of(holder)))
+    return results
 
 
 @case
