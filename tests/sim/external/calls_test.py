@@ -142,7 +142,7 @@ class Table(CallsTest):
     def test_the_reference_page_is_current(self):
         if "REWRITE" in os.environ:
             PAGE.write_text(reference_page())
-        self.assertEqual(reference_page(), PAGE.read_text(), "run this test with REWRITE=1")
+        self.assertTrue(reference_page() == PAGE.read_text(), "run this test with REWRITE=1")
 
     def attempts(self, *treatments):
         """Yields each row of these kinds, each of its calls, and Python code that makes the call."""
@@ -167,7 +167,8 @@ class Table(CallsTest):
                          [getattr(errno, name) for name in re.findall("log: result (.*)", trace)])
         gaps = re.findall(r"check the simulator refuses python\S*: (.*)", trace)
         for row, call in zip(rows, calls):
-            is_recorded = name_of(row, call) in gaps or f"{call}(0xffffffff)" in gaps and not row["option"]
+            is_recorded = name_of(row, call) in gaps or (
+                not row["option"] and any(gap.startswith(f"{call}(0xffffffff") for gap in gaps))
             self.assertEqual(row["treatment"] == "refused", is_recorded, name_of(row, call))
         for row, call, line in self.attempts("unsupported"):
             self.run_attempts([line], code=65, says=f"system call {call} in python.*: {re.escape(row['reason'])}")

@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import shutil
+import socket
 import subprocess
 import sys
 import threading
@@ -75,6 +76,47 @@ class Sockets(ServerTest):
                 times = f"every_ms {{ min: 900 max: 900 }} lasts_ms {{ min: {lasts} max: {lasts} }}"
                 fault = f"fault {{ kind: {kind} aim: NOW {times} }}"
                 self.replay(server(), driver(wait), fault, faults_ms=30_000, warmup_ms=500, says=f"c1 log: sees {says}")
+
+    def test_datagrams_are_lost_repeated_and_reordered(self):
+        echo = python("import socket; s = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM); s.bind(('', 53))\n"
+                      "print('up')\nwhile True: s.sendto(*s.recvfrom(9))")
+        ask = """
+import select, socket, time
+got, s = [], socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+for n in range(200): s.sendto(bytes([n]), ('fd00::1', 53)); time.sleep(0.002)
+while select.select([s], [], [], 2)[0]: got += s.recv(9)
+print('lost', len(set(got)) < 200, 'repeated', len(set(got)) < len(got), 'reordered', got != sorted(got))
+s.connect(('::ffff:10.0.0.1', 54))
+while not select.select([s], [], [], 1)[0]: s.send(b'x')
+try: s.recv(9)
+except ConnectionRefusedError: print('port closed')
+"""
+        self.replay(server(echo, 'ready { log: "up" }'), block("driver", python(ask)),
+                    "network { loss_permille: 50 duplicate_permille: 100 straggle_permille: 50 }", faults_ms=30_000,
+                    says="(?s)lost True repeated True reordered True.*log: port closed")
+
+    def test_shared_memory_survives_a_kill_but_no_power_cut(self):
+        look = python("import ctypes, os; libc = ctypes.CDLL(None)\n"
+                      "print('found', libc.shmget(7, 0, 0) >= 0, libc.semget(7, 0, 0) >= 0, os.listdir('/dev/shm'))\n"
+                      "libc.shmget(7, 1, 0o1600); libc.semget(7, 1, 0o1600); open('/dev/shm/a', 'w'); os.sync()")
+        for kind, later in (("KILL_PROCESS", "True True ['a']"), ("CRASH", "False False []")):
+            trace = self.replay(server(f"{look}; {program('serve')}"), driver("import time; time.sleep(2)"),
+                                CRASHES.replace("CRASH", f"{kind} aim: NOW"), warmup_ms=200)
+            first, *others = re.findall("log: found (.*)", trace)
+            self.assertEqual(("False False []", {later}), (first, set(others)))
+
+    def test_a_readiness_check_uses_a_named_socket(self):
+        serve = python("import socket; s = socket.socket(1); s.bind('/tmp/s'); s.listen()\n"
+                       "while True: c = s.accept()[0]; c.send(c.recv(1))")
+        check = python("import socket; s = socket.socket(1); s.connect('/tmp/s'); s.send(b'x'); print(s.recv(1))")
+        self.replay(server(f"{serve} & {program('serve')}", f"ready {{ command: {json.dumps(check)} }}"), driver(),
+                    says="readiness check: b'x'")
+
+    def test_sockets_of_the_real_machine_do_not_exist(self):
+        with socket.socket(socket.AF_UNIX) as real:
+            real.bind(path := str(self.directory / "real"))
+            real.listen()
+            self.replay(server(), driver(f"print('errno', socket.socket(1).connect_ex('{path}'))"), says="errno 2\n")
 
     def test_the_host_is_simulated(self):
         look = """

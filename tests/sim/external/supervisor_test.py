@@ -50,14 +50,14 @@ class Machine(SimTest):
     def test_reading_the_cycle_counter_takes_little_time(self):
         counter = ("import ctypes, mmap; page = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7); page.write(b'\\x0f1\\xc3')\n"
                    "read = ctypes.CFUNCTYPE(ctypes.c_uint)(ctypes.addressof(ctypes.c_char.from_buffer(page)))\n")
-        for work in ("began = time.monotonic(); [read() for _ in range(600)]; assert time.monotonic() - began < 0.01",
+        for work in ("began = time.monotonic()\nfor _ in range(600): read()\nassert time.monotonic() - began < 0.01",
                      "while -(read() - read()) <= 1_000_000: pass"):
             with self.subTest(work):
                 self.passes(f"-w echo {ONE} --rate 3", echo(counter + work))
 
     def test_a_step_timeout_names_the_thread(self):
-        spin = ("import ctypes; libc = ctypes.CDLL(None); libc.prctl(15, b'spinner'); libc.syscall(1000); os.getppid()\n"
-                "while True: pass")
+        spin = ("import ctypes; libc = ctypes.CDLL(None); libc.prctl(15, b'spinner'); libc.syscall(1000)\n"
+                "time.sleep(0.01); os.getppid()\nwhile True: pass")
         self.fails(f"-w echo {ONE} --step-timeout 1", echo(spin),
                    r"n0 was running thread \d+ \(spinner\) of python.*, whose last simulated call was getppid; "
                    "the simulator refused python.*: system call 1000")
