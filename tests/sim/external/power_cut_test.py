@@ -78,14 +78,13 @@ file = os.open('f', os.O_RDWR | os.O_CREAT); other = os.open('f', os.O_RDONLY)
 while True:
     os.pwrite(file, b'old', 0)
     if attempt(os.fsync, file): time.sleep(0.01); continue
-    os.pwrite(file, b'newer', 0)
+    time.sleep(0.03); os.pwrite(file, b'newer', 0)
     if attempt(os.fsync, file):
-        print('after EIO', os.pread(file, 3, 0), *(attempt(os.fsync, it) for it in (file, other, other))); break
-    time.sleep(0.01)"""
+        print('after EIO', os.pread(file, 3, 0), *(attempt(os.fsync, it) for it in (file, other, other))); break"""
         trace = self.replay(server(f"while {python(retry)}; do :; done & exec {LISTEN}"),
                             block("driver", python("import socket, time\nwhile True: time.sleep(1); "
                                                    "socket.socket().connect_ex(('db', 80))")),
-                            fault("FAILED_DISK", 20), faults_ms=9000, warmup_ms=100)
+                            fault("FAILED_DISK", 40), faults_ms=3000, warmup_ms=100)
         self.assertEqual({"b'old' None EIO None", "b'new' EIO EIO EIO"}, set(re.findall("after EIO (.*)", trace)))
         self.assertRegex(trace, "db lost bytes 0 to 4 of f, written by pwrite at .*: their fsync failed")
 

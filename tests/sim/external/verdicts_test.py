@@ -155,7 +155,7 @@ class Slow(Verdicts):
         times = "every_ms { min: 100 max: 200 } lasts_ms { min: 50 max: 100 }"
         for kind in ("CRASH", "KILL_PROCESS", "CRASH_ALL", "PAUSE", "PARTITION", "ONE_WAY", "RESET"):
             with self.subTest(kind):
-                trace = self.replay(server(), register(), f'fault {{ kind: {kind} hosts: "c2" {times} }}')
+                trace = self.replay(server(), register(), f'fault {{ kind: {kind} hosts: "c2" aim: NOW {times} }}')
                 self.assertEqual({"--" if kind in ("CRASH_ALL", "PARTITION") else "c2"},
                                  set(re.findall(r"(\S+) FAULT", trace)))
                 restarted = {it for it in ("db", "c1", "c2") if trace.count(f" {it} runs: ") > 1}
