@@ -51,8 +51,8 @@ def outcome_of(test):
 
 
 def main():
-    # Leaves out the tests that need the Internet, or much time or space.
-    support.use_resources = []
+    # Leaves out the tests that need much time or space. The network is simulated, or has only loopback.
+    support.use_resources = ["network"]
     with open("selection") as file:
         mode, *listed = file.read().split()
     tests = list(tests_in(unittest.defaultTestLoader.loadTestsFromName(sys.argv[1])))

@@ -330,11 +330,15 @@ def robust_mutex():
 def spinning_threads():
     code = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, mmap.PROT_READ | mmap.PROT_WRITE | mmap.PROT_EXEC)
     # int spin(int* flag) { do { for (int i = 3; i > 0; --i) _mm_pause(); } while (*flag == 0); return *flag; }
-    code.write(bytes.fromhex("b903000000 f390 ffc9 75fa 8b07 85c0 74ef c3"))
-    spin = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)(ctypes.addressof(ctypes.c_char.from_buffer(code)))
-    flag = ctypes.c_int()
-    later(setattr, flag, "value", 7)
-    return spin(ctypes.addressof(flag))
+    # The second form has no-operations in place of the pause.
+    results = []
+    for wait in ("f390", "9090"):
+        code[:18] = bytes.fromhex(f"b903000000 {wait} ffc9 75fa 8b07 85c0 74ef c3")
+        spin = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)(ctypes.addressof(ctypes.c_char.from_buffer(code)))
+        flag = ctypes.c_int()
+        later(setattr, flag, "value", 7)
+        results.append(spin(ctypes.addressof(flag)))
+    return results
 
 
 @case
