@@ -47,8 +47,8 @@ def local_streams():
     later(connected, "./stream", client)
     accepted, sender = server.accept()
     client.send(b"x")
-    return (accepted.recv(9), sender, accepted.getsockname(), client.getpeername(), socket.socket(AF_UNIX).getsockname(),
-            oct(os.stat("stream").st_mode), attempt(server.bind, "other"), os.path.exists("other"))
+    return (accepted.recv(9), sender, accepted.getsockname(), client.getpeername(), oct(os.stat("stream").st_mode),
+            socket.socket(AF_UNIX).getsockname(), attempt(server.bind, "other"), os.path.exists("other"))
 
 
 @case
@@ -58,7 +58,7 @@ def local_names():
     server = listening("before")
     os.rename("before", "after")
     os.symlink("after", "link")
-    results = [attempt(lambda: connected(name).getpeername()) for name in ("plain", "closed", "before", "after", "link")]
+    results = [attempt(lambda: connected(it).getpeername()) for it in ("plain", "closed", "before", "after", "link")]
     os.unlink("after")
     return (results, attempt(bound, "closed"), attempt(bound, "missing/name"), attempt(connected, "link"),
             server.getsockname(), stat.S_ISSOCK(os.stat(bound("n" * 107).getsockname()).st_mode))
@@ -232,8 +232,9 @@ def asynchronous_io():
     call(206, 8, ctypes.byref(context))
 
     def perform(operation, size, offset, descriptor=file):
-        request = ctypes.create_string_buffer(struct.pack(
-            "Q8xHxxIQQq8xII", 7, operation, descriptor, ctypes.addressof(data) if size else 0, size, offset, 1, counter))
+        place = ctypes.addressof(data) if size else 0
+        request = ctypes.create_string_buffer(
+            struct.pack("Q8xHxxIQQq8xII", 7, operation, descriptor, place, size, offset, 1, counter))
         if (error := call(209, context.value, 1, struct.pack("P", ctypes.addressof(request)))) != 1:
             return error
         return os.eventfd_read(counter), call(208, context.value, 1, 1, events, 0), struct.unpack("Q8xq8x", events)

@@ -165,7 +165,8 @@ def pipe_size():
 @case
 def no_terminal():
     reader, _ = os.pipe()
-    return os.isatty(0), attempt(os.get_terminal_size, reader), attempt(os.tcgetpgrp, reader)
+    return (os.isatty(0), attempt(os.get_terminal_size, reader), attempt(os.tcgetpgrp, reader),
+            attempt(os.tcsetpgrp, reader, 1), attempt(os.tcgetpgrp, 900))
 
 
 @case
@@ -246,7 +247,8 @@ def changing_the_user():
 @in_child
 def no_capabilities():
     header, sets = (ctypes.c_int * 2)(), (ctypes.c_int * 6)(*[1] * 6)
-    return call(125, header, 0), header[0], call(125, header, sets), any(sets), call(126, header, sets), call(PRCTL, 23, 0)
+    return (call(125, header, 0), header[0], call(125, header, sets), any(sets), call(126, header, sets),
+            call(PRCTL, 23, 0))
 
 
 @case

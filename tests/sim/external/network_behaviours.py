@@ -213,7 +213,8 @@ def send_files():
     reader.join()
     return (sent, got == [DATA[1:]], os.sendfile(target, source, None, 3), os.sendfile(target, source, None, 2),
             os.pread(target, 9, 0), os.sendfile(target, source, len(DATA), 9), attempt(os.sendfile, 900, source, 0, 1),
-            attempt(os.sendfile, target, source, -1, 1), attempt(os.sendfile, new_file("log", os.O_APPEND), source, 0, 1))
+            attempt(os.sendfile, target, source, -1, 1),
+            attempt(os.sendfile, new_file("log", os.O_APPEND), source, 0, 1))
 
 
 @case
