@@ -191,12 +191,14 @@ class Slow(Verdicts):
         self.sim("run second/tests/saved.textproto --no-evidence", code=1, says="check exited with status 3")
 
     def test_the_evidence_lists_what_a_power_cut_destroys(self):
-        self.scenario(server(program("serve no-sync")), register(), CRASHES)
+        self.scenario(server(f"(sleep 0.01; : > probe; rm probe) & exec {program('serve no-sync')}"), register(),
+                      CRASHES)
         loss = r"lost bytes 0 to 15 of state, written by pwrite at \d\.\d+ s and never synced"
         self.sim("run s.textproto --runs 9 --stop", code=1, says=f"not linearizable.*db {loss}")
         [evidence] = self.directory.glob("pawl-failures/*")
         trace, timeline = ((evidence / name).read_text() for name in ("trace.txt", "timeline.html"))
         self.assertRegex(trace, f"DIES; the power cut destroys 1 unsynced change\n.*{loss}")
+        self.assertNotIn("of probe", trace)
         page = json.loads(re.search(r'type="application/json">(.*?)</script>', timeline)[1])
         self.assertTrue(any(re.match(loss, moment[3]) for moment in page["moments"]))
 
