@@ -114,7 +114,7 @@ LAYERS = {
     # Other people's systems: they know what is installed, and nothing of pawl itself.
     "tests/package": Layer(pawl=("core/base", "core/clock", "sim", "checker"), headers=FMT),
     "tests": Layer(
-        pawl=EVERYTHING + ("tests",),
+        pawl=EVERYTHING + ("tests", "sim/external"),
         headers=REAL_HEADERS + PROTOBUF + FMT + COMMAND_LINE + JSON + TESTING,
         libraries=REAL_LIBS + PROTOBUF_LIB + FMT_LIB + COMMAND_LINE_LIB + JSON_LIB + THREADS_LIB
         + (r"GTest::\w+", r"rapidcheck(_gtest|_gmock)?"),
