@@ -26,7 +26,8 @@ pawl_library(pawl_sim
   run/campaign.cc oracle/floors.cc run/marks.cc run/performance.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hush.cc search/minimize.cc search/reduce.cc search/smallest.cc search/trials.cc
   workload/history.cc workload/operation.cc
-  base/event_queue.cc world/fault_text.cc world/links.cc world/message_census.cc world/nemesis.cc world/traps.cc
+  base/event_queue.cc world/fault_text.cc world/links.cc world/message_census.cc world/nemesis.cc world/nemesis_absences.cc
+  world/traps.cc
   LIBS pawl_search pawl_base pawl_marks pawl_checker pawl_checker_page Boost::context fmt::fmt Threads::Threads)
 
 # What every event passes through is one file to the compiler, which then can join it.
