@@ -1,7 +1,7 @@
 # Unmodified programs, which speak Maelstrom's protocol or TCP, as systems under test of pawl-sim.
 find_package(nlohmann_json REQUIRED)
 
-pawl_library(pawl_sim_net net/host_network.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
+pawl_library(pawl_sim_net net/datagram_routing.cc net/host_network.cc net/segmentation.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
 
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_package(PkgConfig REQUIRED)
@@ -10,7 +10,12 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   set(supervisor call_filter descriptor_copies descriptors files futexes instructions io_waits kernel loader machine memory_map
                  polling processes progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files
                  thread_table timers tracer transfers virtual_clock
-                 call_log file_status paths relocation socket_options sockets transfer_call)
+                 call_log file_status paths relocation socket_options sockets transfer_call
+                 call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
+                 cpu_clocks cpuid_trap family resource_limits scheduling
+                 copies datagrams interfaces local_sockets proc_files semaphores shared_segments socket_addresses
+                 async_io file_watches interrupter named_pipes spin_loops
+                 core_file crash_watch file_attributes file_locks file_names file_rows listings socket_rows)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
 else()
@@ -18,7 +23,8 @@ else()
 endif()
 
 pawl_library(pawl_sim_disk
-  disk/data_directory.cc disk/disk_image.cc disk/file_content.cc disk/names.cc disk/temporary_directory.cc disk/written_ranges.cc
+  disk/data_directory.cc disk/disk_image.cc disk/file_content.cc disk/file_table.cc disk/live_names.cc disk/losses.cc
+  disk/names.cc disk/temporary_directory.cc disk/written_ranges.cc
   LIBS pawl_sim)
 
 pawl_library(pawl_maelstrom
@@ -30,7 +36,7 @@ pawl_library(pawl_maelstrom
 
 pawl_library(pawl_sim_external
   all_faults.cc command.cc command_line.cc consistency_models.cc flags.cc program_node.cc scenario.cc system.cc test_verb.cc
-  machine_settings.cc storm_watch.cc thread_choices.cc
+  gap_list.cc machine_settings.cc storm_watch.cc thread_choices.cc verdicts.cc servers/fault_hosts.cc servers/service_watch.cc
   servers/antithesis.cc servers/cluster_reader.cc servers/cluster_run.cc servers/driver_history.cc servers/host_machine.cc
   servers/running_command.cc servers/server_host.cc servers/server_scenario.cc servers/server_system.cc
   LIBS pawl_maelstrom pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)

@@ -1,11 +1,13 @@
 """Prints how system calls behave. The output must be the same on Linux and under the supervisor.
 
 No result depends on speed: waits have lower bounds only. Run it in an empty directory.
+calls_test.py runs every file *behaviours.py. The rows of the table of system calls name their functions.
 """
 
 import ctypes
 import errno
 import fcntl
+import functools
 import mmap
 import os
 import select
@@ -13,10 +15,12 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import threading
 import time
 
 libc = ctypes.CDLL(None, use_errno=True)
+libc.syscall.restype = ctypes.c_long
 FUTEX, WAIT, WAKE = 202, 128, 129
 CASES = []
 case = CASES.append
@@ -40,6 +44,55 @@ def waits(seconds, action):
 
 def later(action, *arguments):
     threading.Timer(0.01, action, arguments).start()
+
+
+def run(cases):
+    """Runs those that the command line names, or all."""
+    os.write(2, b"behaviour start: \n")
+    for each in cases:
+        if each.__name__ in sys.argv or len(sys.argv) == 1:
+            os.write(2, f"behaviour {each.__name__}: {each()}\n".encode())
+
+
+def differs(expected):
+    """For a case whose result in the simulator is meant to be `expected`, whatever it is on Linux."""
+    def decorate(function):
+        @functools.wraps(function)
+        def wrapper():
+            result = function()
+            return expected if "ON_LINUX" in os.environ else result
+        return wrapper
+    return decorate
+
+
+def call(number, *arguments):
+    """A system call that the C library or Python would not make in this form."""
+    return raw(libc.syscall(number, *(ctypes.c_long(it) if isinstance(it, int) else it for it in arguments)))
+
+
+def spawn(action):
+    """Returns the ID of a child process that exits with the result of `action`."""
+    if (child := os.fork()) == 0:
+        try:
+            os._exit(action() or 0)
+        except BaseException:
+            sys.excepthook(*sys.exc_info())
+            os._exit(99)
+    return child
+
+
+def in_child(function):
+    """For a case that changes its process."""
+    @functools.wraps(function)
+    def wrapper():
+        reader, writer = os.pipe()
+        child = spawn(lambda: os.write(writer, str(function()).encode()) and 0)
+        os.close(writer)
+        assert os.waitpid(child, 0) == (child, 0)
+        result = os.read(reader, 9999).decode()
+        os.close(reader)
+        return result
+    return wrapper
 
 
 def new_file(name, flags=0):
@@ -198,7 +251,8 @@ def mappings():
     memory = mmap.mmap(file, 4096)
     memory[:3] = b"abc"
     memory.flush()
-    return os.pread(file, 4, 0), mmap.mmap(file, 4096, prot=mmap.PROT_READ)[:4]
+    return (os.pread(file, 4, 0), mmap.mmap(file, 4096, prot=mmap.PROT_READ)[:4],
+            mmap.mmap(file, 4096, mmap.MAP_PRIVATE)[:4])
 
 
 @case
@@ -213,5 +267,4 @@ def names():
 
 
 if __name__ == "__main__":
-    for each in CASES:
-        os.write(2, f"behaviour {each.__name__}: {each()}\n".encode())
+    run(CASES)

@@ -1,11 +1,14 @@
 """Real servers through pawl-sim's command line. Usage: servers_test.py PAWL_SIM [TEST...]"""
 
 import json
+import os
 import re
 import shlex
 import shutil
+import socket
 import subprocess
 import sys
+import threading
 
 sys.dont_write_bytecode = True
 
@@ -14,10 +17,15 @@ from harness import EXAMPLES, HERE, PYTHON, SimTest, main  # noqa: E402
 SERVERS = EXAMPLES / "servers"
 CRASHES = "fault { kind: CRASH every_ms { min: 100 max: 400 } lasts_ms { min: 10 max: 50 } }"
 GREET = "import socket; s = socket.create_connection(('db', 80)); s.send(b'read\\n'); s.recv(9)\n"
+ATTEMPT = """import errno
+def attempt(action, *arguments):
+    try: return action(*arguments)
+    except OSError as error: return errno.errorcode[error.errno]
+"""
 
 
 def block(name, command, more=""):
-    files = [str(HERE / name) for name in ("tcp_programs.py", "behaviours.py", "socket_behaviours.py")]
+    files = [str(HERE / "tcp_programs.py")]
     return f"{name} {{ command: {json.dumps(command)} files: {json.dumps(files)} {more} }}\n"
 
 
@@ -52,13 +60,6 @@ class ServerTest(SimTest):
 
 
 class Sockets(ServerTest):
-    def test_sockets_behave_as_on_linux(self):
-        real = subprocess.run([*PYTHON, "-B", HERE / "socket_behaviours.py"], stderr=subprocess.PIPE, text=True,
-                              check=True)
-        trace = self.replay(server(), driver(), block("check", f"{shlex.join(PYTHON)} socket_behaviours.py"))
-        self.assertGreaterEqual(len(real.stderr.splitlines()), 24)
-        self.assertEqual(real.stderr.splitlines(), re.findall("log: (behaviour .*)", trace))
-
     def test_a_stream_survives_the_network(self):
         self.replay(server(), block("driver", program("stream")),
                     "fault { kind: PARTITION every_ms { min: 300 max: 900 } }",
@@ -76,6 +77,47 @@ class Sockets(ServerTest):
                 fault = f"fault {{ kind: {kind} aim: NOW {times} }}"
                 self.replay(server(), driver(wait), fault, faults_ms=30_000, warmup_ms=500, says=f"c1 log: sees {says}")
 
+    def test_datagrams_are_lost_repeated_and_reordered(self):
+        echo = python("import socket; s = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM); s.bind(('', 53))\n"
+                      "print('up')\nwhile True: s.sendto(*s.recvfrom(9))")
+        ask = """
+import select, socket, time
+got, s = [], socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+for n in range(200): s.sendto(bytes([n]), ('fd00::1', 53)); time.sleep(0.002)
+while select.select([s], [], [], 2)[0]: got += s.recv(9)
+print('lost', len(set(got)) < 200, 'repeated', len(set(got)) < len(got), 'reordered', got != sorted(got))
+s.connect(('::ffff:10.0.0.1', 54))
+while not select.select([s], [], [], 1)[0]: s.send(b'x')
+try: s.recv(9)
+except ConnectionRefusedError: print('port closed')
+"""
+        self.replay(server(echo, 'ready { log: "up" }'), block("driver", python(ask)),
+                    "network { loss_permille: 50 duplicate_permille: 100 straggle_permille: 50 }", faults_ms=30_000,
+                    says="(?s)lost True repeated True reordered True.*log: port closed")
+
+    def test_shared_memory_survives_a_kill_but_no_power_cut(self):
+        look = python("import ctypes, os; libc = ctypes.CDLL(None)\n"
+                      "print('found', libc.shmget(7, 0, 0) >= 0, libc.semget(7, 0, 0) >= 0, os.listdir('/dev/shm'))\n"
+                      "libc.shmget(7, 1, 0o1600); libc.semget(7, 1, 0o1600); open('/dev/shm/a', 'w'); os.sync()")
+        for kind, later in (("KILL_PROCESS", "True True ['a']"), ("CRASH", "False False []")):
+            trace = self.replay(server(f"{look}; {program('serve')}"), driver("import time; time.sleep(2)"),
+                                CRASHES.replace("CRASH", f"{kind} aim: NOW"), warmup_ms=200)
+            first, *others = re.findall("log: found (.*)", trace)
+            self.assertEqual(("False False []", {later}), (first, set(others)))
+
+    def test_a_readiness_check_uses_a_named_socket(self):
+        serve = python("import socket; s = socket.socket(1); s.bind('/tmp/s'); s.listen()\n"
+                       "while True: c = s.accept()[0]; c.send(c.recv(1))")
+        check = python("import socket; s = socket.socket(1); s.connect('/tmp/s'); s.send(b'x'); print(s.recv(1))")
+        self.replay(server(f"{serve} & {program('serve')}", f"ready {{ command: {json.dumps(check)} }}"), driver(),
+                    says="readiness check: b'x'")
+
+    def test_sockets_of_the_real_machine_do_not_exist(self):
+        with socket.socket(socket.AF_UNIX) as real:
+            real.bind(path := str(self.directory / "real"))
+            real.listen()
+            self.replay(server(), driver(f"print('errno', socket.socket(1).connect_ex('{path}'))"), says="errno 2\n")
+
     def test_the_host_is_simulated(self):
         look = """
 import ctypes, errno, os, pwd, time
@@ -89,8 +131,8 @@ os.chown('name', 5, 5)
 ctypes.CDLL(None).setfsuid(5), ctypes.CDLL(None).setfsgid(5)
 print('user', os.getresuid(), os.getegid(), pwd.getpwuid(os.getuid())[0],
       [os.stat(it).st_uid for it in ('name', '/usr')])
-print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/proc/uptime'),
-      refusal(socket.socket, socket.AF_INET6), refusal(socket.socket, socket.AF_INET, socket.SOCK_DGRAM),
+print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/proc/interrupts'),
+      refusal(socket.socket, socket.AF_PACKET), refusal(socket.socket, socket.AF_INET, socket.SOCK_RAW),
       refusal(socket.socket().connect, ('10.0.0.3', 80)))
 print('tasks', refusal(os.stat, '/proc/self/task'), refusal(os.listdir, '/proc/self/task'),
       os.access('/proc/self/task', os.R_OK), os.path.exists(os.path.realpath('/proc/self/exe')))
@@ -99,7 +141,7 @@ print('tasks', refusal(os.stat, '/proc/self/task'), refusal(os.listdir, '/proc/s
         trace = self.replay(server(), driver(look, 'files: "name"'), "start_time: 1900000000")
         self.assertIn("c1 ('10.0.0.1', 80) /data /tmp/own ['own'] 2030 8388608 c1-1 $HOSTNAME", trace)
         self.assertIn("user (1000, 1000, 1000) 1000 pawl [1000, 0]", trace)
-        self.assertIn("EROFS EEXIST ENOENT EAFNOSUPPORT EAFNOSUPPORT ENETUNREACH", trace)
+        self.assertIn("EROFS EEXIST ENOENT EAFNOSUPPORT EPERM ENETUNREACH", trace)
         self.assertIn("tasks ENOENT ENOENT False True", trace)
 
 
@@ -156,7 +198,15 @@ class Verdicts(ServerTest):
                     says="ran an action that")
 
     def test_runs_that_differ_name_the_call(self):
-        self.scenario(server(), driver("import os; print('x' * (int(os.readlink('/proc/self')) % 5000))"))
+        growing, done = self.directory / "growing", threading.Event()
+        growing.touch()
+
+        def grow():
+            while not done.wait(0.001):
+                os.truncate(growing, growing.stat().st_size + 1)
+        threading.Thread(target=grow).start()
+        self.addCleanup(done.set)
+        self.scenario(server(), driver(f"import os; print('x' * os.stat('{growing}').st_size)"))
         self.sim("run s.textproto", code=1, says="deterministic .*first differing system call: `.*c1 call: write of")
 
     def test_what_cannot_be_simulated(self):
@@ -164,9 +214,8 @@ class Verdicts(ServerTest):
             return driver(f"import os; open(os.environ['PAWL_HISTORY'], 'a').write({text!r})", 'model: "register"')
         for blocks, says in (
                 ([server("no-such-server"), driver()], "db exited with status 127: .*not found"),
-                ([server(), driver("import ctypes; ctypes.CDLL(None).shmget(0, 1, 0)")],
-                 "system call shmget in python"),
-                ([server(), driver("socket.socket(socket.AF_UNIX).bind('name')")], "bind in python.*AF_UNIX"),
+                ([server(), driver("import ctypes; ctypes.CDLL(None).msgget(0, 0)")],
+                 "system call msgget in python"),
                 ([server(), history('{"type": "invoke", "f": "read"}\n{"type": "ok", "f": "read"}\n')],
                  "flush the file"),
                 ([server(), history("hello\n")], "is not a JSON or EDN map"),

@@ -38,14 +38,6 @@ class Machine(SimTest):
         subprocess.run([compiler, "-pthread", *flags, HERE / "runtimes" / source, "-o", self.directory / "node"],
                        check=True)
 
-    def test_system_calls_behave_as_on_linux(self):
-        program = [*PYTHON, str(HERE / "behaviours.py")]
-        (self.directory / "real").mkdir()
-        real = subprocess.run(program, cwd=self.directory / "real", stderr=subprocess.PIPE, text=True, check=True)
-        trace = self.sim(f"replay -w echo {ONE}", ["sh", "-c", f"{shlex.join(program)} && {shlex.join(echo(''))}"])
-        self.assertGreater(len(real.stderr.splitlines()), 15)
-        self.assertEqual(real.stderr.splitlines(), re.findall("stderr: (behaviour .*)", trace))
-
     def test_cpus(self):
         report = echo("print('cpus', len(os.sched_getaffinity(0)), os.cpu_count(), "
                       "open('/proc/cpuinfo').read().count('processor'), file=sys.stderr)")
@@ -54,6 +46,21 @@ class Machine(SimTest):
 
     def test_a_loop_that_times_some_work_ends(self):
         self.passes(f"-w echo {ONE}", echo("while -(time.monotonic_ns() - time.monotonic_ns()) <= 5000: pass"))
+
+    def test_reading_the_cycle_counter_takes_little_time(self):
+        counter = ("import ctypes, mmap; page = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7); page.write(b'\\x0f1\\xc3')\n"
+                   "read = ctypes.CFUNCTYPE(ctypes.c_uint)(ctypes.addressof(ctypes.c_char.from_buffer(page)))\n")
+        for work in ("began = time.monotonic()\nfor _ in range(600): read()\nassert time.monotonic() - began < 0.01",
+                     "while -(read() - read()) <= 1_000_000: pass"):
+            with self.subTest(work):
+                self.passes(f"-w echo {ONE} --rate 3", echo(counter + work))
+
+    def test_a_step_timeout_names_the_thread(self):
+        spin = ("import ctypes; libc = ctypes.CDLL(None); libc.prctl(15, b'spinner'); libc.syscall(1000)\n"
+                "time.sleep(0.01); os.getppid()\nwhile True: pass")
+        self.fails(f"-w echo {ONE} --step-timeout 1", echo(spin),
+                   r"n0 was running thread \d+ \(spinner\) of python.*, whose last simulated call was getppid; "
+                   "the simulator refused python.*: system call 1000")
 
     def test_nodes_have_their_own_address_layouts(self):
         for flags in ("-pie", "-static-pie"):
