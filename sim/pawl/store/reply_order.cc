@@ -75,10 +75,12 @@ void ReplyOrder::asked(NodeId node, const node::FromClient& input) {
   const auto root = std::visit([](const auto& it) { return machine::common_root(it); }, input.content);
   // Keys that move between groups have no partition key.
   if (!key || !root || key->first == model::kRangedSpace) return;
+  // The port of any other connection puts the responses to writes in order itself.
+  const bool is_read = std::holds_alternative<machine::Query>(input.content);
+  if (!is_read && (input.connection & node::kMixesReadsAndWrites) == 0) return;
   const Call call{{node, input.connection, std::string(*root)}, *key, ++arrivals_};
   Pipeline& pipeline = pipelines_[call.pipeline];
-  (std::holds_alternative<machine::Query>(input.content) ? pipeline.reads : pipeline.writes)
-      .insert(call.arrival);
+  (is_read ? pipeline.reads : pipeline.writes).insert(call.arrival);
   calls_.insert_or_assign(input.client, call);
 }
 
