@@ -258,7 +258,8 @@ Instant EphemeralKeys::wake_at(const EphemeralQueue& queue, const DiskWatch& dis
   const Instant poll_ends = parked_.next_deadline();
   if (!table_ || table_->reservation > ctx.state.index()) return poll_ends;
   // A transfer ends with a step of its own.
-  if (!has_revisions() && ctx.raft.status().is_handing_over) return poll_ends;
+  if (!has_revisions() && ctx.raft.status().is_handing_over && can_log_reservation(disk, ctx))
+    return poll_ends;
   const Instant now = ctx.now.monotonic;
   if (queue.has_confirmed()) return now + microseconds(1);
   if (!has_revisions() && !can_log_reservation(disk, ctx)) return poll_ends;
