@@ -273,8 +273,9 @@ TEST(Groups, AHostMayNameTheFirstGroupWhateverTheirNumber) {
     Options options;
     options.groups = groups;
     Nodes nodes(3, options);
-    const raft::Message heartbeat = raft::AppendRequest{.term = {9}};
-    nodes.give(1, FromPeer{{2}, {About{kFirstGroup}, heartbeat}});
+    raft::AppendRequest heartbeat;
+    heartbeat.term = Term{9};
+    nodes.give(1, FromPeer{{2}, {About{kFirstGroup}, raft::Message{heartbeat}}});
     nodes.pass(milliseconds(1));
     EXPECT_EQ(nodes.count_disbelieved(), 0U);
     EXPECT_EQ(nodes.raft(1, kFirstGroup).term(), Term{9});
