@@ -63,6 +63,8 @@ void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
   // The entry that expires the claim precedes this renewal, so queries must not report a longer lease.
   if (known != told_.end() && known->second.is_ending) return;
   if (known != told_.end()) {
+    // A renewal for a shorter lease takes nothing from the time that slow work has given.
+    until = std::max(until, std::min(grace_until_, slow_work_ended_ + machine::with_drift(claim.lease)));
     known->second.until = std::max(known->second.until, until);
     known->second.postponements = 0;
     return;
