@@ -54,8 +54,18 @@ void ClaimsKept::stepped(const NodeStep& step) {
   // A leader does not look at its leases while an entry is paused.
   for (auto& [at, count] : leader.ended)
     if (step.status.is_applying || at == kNever) at = step.status.is_applying ? kNever : step.now;
-  if (step.status.is_applying) return;
   const bool is_first = leader.life != step.life || leader.term != raft.term;
+  if (step.status.is_applying) {
+    // After slow work a claim can enter the book now, and be gone when the entry is complete.
+    std::vector<machine::Row> rows;
+    if (!is_first) step.machine.machine().locks().append_rows(rows);
+    for (const machine::Row& row : rows) {
+      const auto& claim = std::get<machine::Lock>(row);
+      leader.claims.insert({claim.name, claim.token});
+      leader.longest = std::max(leader.longest, in_log(claim.lease));
+    }
+    return;
+  }
   if (is_first) leader = {.life = step.life, .term = raft.term};
   note_renewals(step, leader);
   if (is_first || leader.applied != step.status.applied) count(step, leader, is_first);
