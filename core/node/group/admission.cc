@@ -117,9 +117,10 @@ Instant Admission::wake_for_held(const Dependencies& deps, const StepContext& ct
   if (deps.forwarder.outgoing().has_any_before(ctx.state.term())) return at_once;
   if (held_.empty()) return kNever;
   if (!must_hold(ctx.raft.status(), deps, ctx)) return at_once;
-  if (deps.transfer.hold_until() > now) return deps.transfer.hold_until();
-  return deps.leader.wait_until() > now ? deps.leader.wait_until()
-                                        : deps.forwarder.outgoing().next_deadline();
+  Instant at = deps.forwarder.outgoing().next_deadline();
+  for (const Instant until : {deps.transfer.hold_until(), deps.leader.wait_until()})
+    if (until > now) at = std::min(at, until);
+  return at;
 }
 
 bool Admission::must_hold(const raft::Status& status, const Dependencies& deps, const StepContext& ctx) {

@@ -279,6 +279,9 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
   // Entries proposed in this step carry the current time.
   if (!output.write.append.empty()) time_.sync_with_log(ctx);
   forwarder_.fail_expired(ctx);
+  // Even if they have to be held, admission may refuse some of them at once.
+  if (!ctx.logged_reads.empty())
+    ctx.effects.wake_at = std::min(ctx.effects.wake_at, ctx.now.monotonic + microseconds(1));
   admission_.requeue(std::move(ctx.logged_reads));
   while (const auto waiter = queued_.take_expired(ctx.now.monotonic))
     ctx.refuse(*waiter, ErrorCode::TimedOut,
