@@ -27,3 +27,10 @@ set_tests_properties(kube_move_campaign PROPERTIES LABELS "real;campaign" TIMEOU
 add_test(NAME proxied_restart_campaign
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/proxied_restart.py --bin ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(proxied_restart_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)
+
+# ci/compat runs the rows that upgrade from the last release.
+set(shapes ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/shapes.py --bin ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME shapes_test COMMAND ${shapes} --only default-flags)
+add_test(NAME shapes_campaign COMMAND ${shapes})
+set_tests_properties(shapes_test PROPERTIES LABELS "real" TIMEOUT 900)
+set_tests_properties(shapes_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 5400)
