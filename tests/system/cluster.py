@@ -6,6 +6,7 @@ import dataclasses
 import itertools
 import json
 import pathlib
+import re
 import signal
 
 import machine
@@ -51,6 +52,8 @@ class Cluster:
     def __init__(self, hosts, is_secure, faults_end):
         self.hosts, self.is_secure, self.faults_end = hosts, is_secure, faults_end
         self.nodes = []
+        # For every node.
+        self.flags = []
         # The directory of the certificates that are in use.
         self.certificates = None
         self.numbers = itertools.count(1)
@@ -98,7 +101,7 @@ class Cluster:
     async def start(self, node, may_exit=()):
         listen = {"peer": PEER, "grpc": GRPC, "resp": RESP, "rest": REST, "etcd": ETCD}
         command = [node.program, f"--id={node.id}", f"--data={node.data}", f"--storage={node.storage}", *node.flags,
-                   *(f"--{flag}={node.host}:{port}" for flag, port in listen.items())]
+                   *self.flags, *(f"--{flag}={node.host}:{port}" for flag, port in listen.items())]
         if self.is_secure:
             command += ["--tls-ca", CA, "--tls-cert", "node.pem", "--tls-key", "node.pem"]
         log(f"{node.host}$", *command)
@@ -110,6 +113,25 @@ class Cluster:
 
     async def is_running(self, node):
         return (await self.ask(node.host))["is_running"]
+
+    async def metric(self, node, name):
+        """One try; None if the node does not answer."""
+        context = writer = None
+        if self.is_secure:
+            # Importing it takes long.
+            import ssl
+            context = ssl.create_default_context(cafile=CA)
+        try:
+            async with asyncio.timeout(1):
+                reader, writer = await asyncio.open_connection(node.host, ETCD, ssl=context)
+                writer.write(b"GET /metrics HTTP/1.1\r\nHost: pawl\r\nConnection: close\r\n\r\n")
+                found = re.search(rf"(?m)^{name} (\d+)\n".encode(), await reader.read())
+                return found and int(found[1])
+        except OSError:
+            return None
+        finally:
+            if writer:
+                writer.transport.abort()
 
     def tls_flags(self):
         return ["--tls-ca", CA] if self.is_secure else []

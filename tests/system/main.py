@@ -8,12 +8,13 @@ import shutil
 import signal
 
 from books import Books
-from clients import Cli, Etcd, Failure, Library, Redis
+from clients import Cli, Etcd, Library, Redis
 from cluster import Cluster
+from large_values import LOWERED_FLAGS, LargeValues
 from locks import Locks
 from procedures import Operator
 from report import check, log, now
-from workloads import Application, LargeValues, Watcher, read_everything
+from workloads import Application, Watcher, read_everything
 
 PREVIOUS = "pawld-previous"
 # More would only cost time.
@@ -27,6 +28,9 @@ class Run:
         self.books = Books()
         self.operator, self.locks = Operator(self.cluster, self.books), Locks(self.books)
         self.applications, self.watchers, self.large = [], [], None
+        self.exceeds_thresholds = options.large or random.random() < 0.35
+        if self.exceeds_thresholds:
+            self.cluster.flags = LOWERED_FLAGS
 
     async def repeat(self, step, pause, times=1 << 30):
         for _ in range(times):
@@ -62,17 +66,24 @@ class Run:
             yield self.repeat(lambda library=library: self.locks.hold_scoped(library), 0.1)
         for _ in range(2):
             yield self.repeat(lambda: self.locks.hold_by_hand(redis), 0.3)
+        self.large = LargeValues(redis, self.books)
         if random.random() < 0.2:
-            self.large = LargeValues(redis, self.books)
             yield self.repeat(self.large.step, 0.05, LARGE_VALUES_MAX)
 
     async def operate(self, is_old):
         operator = self.operator
+        if self.exceeds_thresholds:
+            operator.large = self.large
+            await self.large.burst()
         if is_old:
             await operator.perform(operator.upgrade)
         choices = operator.choices() if random.random() < 0.85 else []
         if self.options.procedure:
             choices = [getattr(operator, self.options.procedure)]
+        if self.exceeds_thresholds:
+            # The data may have taken most of the time, and is of little use unless a node has to fetch it.
+            fetching = [] if self.options.procedure else [operator.return_after_outage, operator.replace_disk]
+            await operator.perform(random.choice(choices + fetching * 5))
         while now() < self.cluster.faults_end:
             await asyncio.sleep(random.uniform(0.5, 2.5))
             if choices and now() < self.cluster.faults_end:
@@ -101,7 +112,7 @@ class Run:
         # The simulator ends the run only when this file is gone.
         await cluster.ask(cluster.hosts[-1], {"busy": b""})
         is_old = bool(shutil.which(PREVIOUS)) and random.random() < 0.12
-        await self.operator.deploy(PREVIOUS if is_old else "pawld")
+        await self.operator.deploy(PREVIOUS if is_old else "pawld", self.options.groups or random.choice([1, 2, 16]))
         await self.books.create_streams(cluster)
         async with asyncio.TaskGroup() as group:
             tasks = [group.create_task(work) async for work in self.start_applications()]
@@ -112,11 +123,8 @@ class Run:
         self.locks.check()
         await cluster.healthy()
         await read_everything(self.books, cluster)
-        for key in self.large.digests if self.large else ():
-            try:
-                await self.large.verify(key)
-            except Failure as failure:
-                check("every client is served again", False, failure)
+        if self.large.digests:
+            await self.large.verify_all()
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         await cluster.shell(cluster.hosts[-1], "rm -f busy")
         os._exit(0)
@@ -127,6 +135,8 @@ def main():
     parser.add_argument("seconds", type=float, help="warmup_ms and faults_ms together")
     parser.add_argument("hosts", nargs="+", help="the members, and then a spare one")
     parser.add_argument("--procedure", help="the operator's only procedure, such as replace_ca")
+    parser.add_argument("--groups", type=int, help="the number of groups (1, 2 or 16)")
+    parser.add_argument("--large", action="store_true", help="always write enough to exceed the size thresholds")
     parser.add_argument("--secure", action="store_true", help="always use TLS and logins")
     parser.add_argument("--etcd", action="store_true", help="always include the etcd client")
     options = parser.parse_args()

@@ -30,13 +30,16 @@ class Operator:
         self.password = "first password"
         # That of the simulated year.
         self.epoch = 6
+        self.groups = None
+        # Set in runs whose data exceeds the size thresholds.
+        self.large = None
 
     async def on_all(self, action):
         await asyncio.gather(*map(action, self.cluster.nodes))
 
-    async def deploy(self, program):
+    async def deploy(self, program, groups):
         """docs/deploy.md"""
-        cluster = self.cluster
+        cluster, self.groups = self.cluster, groups
         storages = random.choice([["rocksdb"], ["sqlite"], STORAGES])
         cluster.nodes = [Node(id, host, random.choice(storages), program, data=cluster.new_directory())
                          for id, host in enumerate(cluster.hosts[:-1], 1)]
@@ -46,8 +49,9 @@ class Operator:
             await cluster.trust(directory)
             await cluster.use_certificates(directory)
         for node in cluster.nodes:
-            node.flags = ["--members", cluster.members()]
+            node.flags = ["--members", cluster.members(), f"--groups={groups}"]
             reached(node.storage)
+        reached(f"groups: {groups}")
         await self.on_all(cluster.start)
         await cluster.healthy()
         await self.set_up_logins()
@@ -88,14 +92,35 @@ class Operator:
         await self.cluster.until("upgrade", "finalize")
         await self.cluster.healthy()
 
+    async def catch_up(self, node, last_index):
+        """Starts a node whose log of group 0 ends there. Returns whether that certainly took a large snapshot."""
+        needs_snapshot = False
+        if self.large and self.books.generation == 0:
+            others = [other for other in self.cluster.nodes if other is not node]
+            firsts = await asyncio.gather(*(self.cluster.metric(it, "pawl_log_first_index") for it in others))
+            needs_snapshot = all(first and first > last_index + 1 for first in firsts)
+        await self.cluster.start(node)
+        await self.cluster.healthy()
+        if needs_snapshot:
+            reached(f"a large snapshot with groups: {self.groups}")
+        return needs_snapshot
+
+    async def return_after_outage(self):
+        """docs/membership.md"""
+        cluster, node = self.cluster, random.choice(self.cluster.nodes)
+        await cluster.stop(node, random.choice([signal.SIGTERM, signal.SIGKILL]))
+        lasts = await asyncio.gather(*(cluster.metric(it, "pawl_log_last_index") for it in cluster.nodes))
+        await self.large.burst()
+        if await self.catch_up(node, max(last or 0 for last in lasts) or float("inf")):
+            reached("a member misses more than the log keeps")
+
     async def replace_disk(self, node=None):
         """docs/recovery.md"""
         node = node or random.choice(self.cluster.nodes)
         await self.cluster.stop(node, signal.SIGKILL)
         node.data, node.storage = self.cluster.new_directory(), random.choice(STORAGES)
         node.flags = self.cluster.join_flags(node)
-        await self.cluster.start(node)
-        await self.cluster.healthy()
+        await self.catch_up(node, last_index=0)
 
     async def replace_member(self):
         """docs/membership.md"""
@@ -278,7 +303,8 @@ class Operator:
     def choices(self):
         always = [self.rolling_restart, self.replace_disk, self.replace_member, self.move_directories,
                   self.corrupt_disk, self.corrupt_disk, self.restore, self.recover]
-        return always + [self.rotate_password, self.replace_ca] * self.cluster.is_secure
+        secure = [self.rotate_password, self.replace_ca] * self.cluster.is_secure
+        return always + secure + [self.return_after_outage] * bool(self.large)
 
     async def perform(self, procedure):
         log(f"== {procedure.__name__}")

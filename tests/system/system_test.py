@@ -20,6 +20,8 @@ GOALS = {
     "rocksdb", "sqlite", "TLS and logins", "large values", "a library signals a lost lock", "rolling restart",
     "replace disk", "replace member", "move directories", "corrupt disk", "rotate password", "replace ca", "restore",
     "recovery with loss", "recovery without loss", "members are added", "etcd: increment", "etcd: watch",
+    "return after outage", "a member misses more than the log keeps", "an evicted value is read",
+    "a journal segment is reused", *(f"a large snapshot with groups: {groups}" for groups in (1, 2, 16)),
     *(f"{client}: {step}" for client in CLIENTS for step in ("take number", "increment", "run script", "transfer")),
     *(f"{client}: {step}" for client in CLIENTS[:3] for step in ("lock", "watch", "append", "audit"))}
 
@@ -67,7 +69,11 @@ class Regressions(Scenarios):
 
     def test_health_names_the_time_to_wait_for_after_a_restore(self):
         self.assertIn("restore on a clock that is ahead", self.reached_with(
-            "main --procedure restore", "kind: CLOCK_JUMP every_ms { min: 100 max: 200 } jump_ms { min: 400 max: 800 }"))
+            "main --procedure restore", "kind: CLOCK_JUMP every_ms {min: 100 max: 200} jump_ms {min: 400 max: 800}"))
+
+    def test_one_group_sends_a_large_snapshot(self):
+        self.assertIn("a large snapshot with groups: 1", self.reached_with(
+            "main --groups 1 --large --procedure replace_disk", "kind: RESET every_ms { min: 4000 max: 8000 }"))
 
     def test_the_operator_notices_a_failed_disk(self):
         self.assertIn("synced files are read", self.reached_with("synced_files",

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import hashlib
 import json
 import random
 
@@ -137,28 +136,6 @@ class Watcher:
 
     def is_behind(self):
         return self.value is not None and self.books.is_current(self.key) and self.value < self.books.highest(self.key)
-
-
-class LargeValues:
-    """Fills the journal, so that the nodes use further files of it and write checkpoints."""
-
-    def __init__(self, redis, books):
-        self.redis, self.books, self.digests = redis, books, {}
-
-    async def step(self):
-        key, value = self.books.name(f"large/{len(self.digests)}"), random.randbytes(random.choice([1 << 16, 1 << 20]))
-        self.digests[key] = None
-        with contextlib.suppress(Failure):
-            await self.redis.command("SET", key, value)
-            self.digests[key] = hashlib.sha256(value).digest()
-            await self.verify(random.choice(list(self.digests)))
-
-    async def verify(self, key):
-        if digest := self.digests[key]:
-            value = await self.redis.command("GET", key, is_write=False)
-            is_intact = hashlib.sha256(value or b"").digest() == digest
-            check("a value is read as written", is_intact or not self.books.is_current(key), key)
-            reached("large values")
 
 
 async def read_everything(books, cluster):
