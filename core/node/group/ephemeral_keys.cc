@@ -255,6 +255,8 @@ Instant EphemeralKeys::next_expiry() const {
 
 Instant EphemeralKeys::wake_at(const EphemeralQueue& queue, const DiskWatch& disk,
                                const StepContext& ctx) const {
+  // The leadership has ended late in this step, so the polls that are parked have not been told.
+  if (parked_.count() > 0 && !ctx.raft.is_leader()) return ctx.now.monotonic + microseconds(1);
   const Instant poll_ends = parked_.next_deadline();
   if (!table_ || table_->reservation > ctx.state.index()) return poll_ends;
   // A transfer ends with a step of its own.
