@@ -28,6 +28,20 @@ std::uint64_t asked_between(const NodeStep& step, LogIndex before, LogIndex last
   return count;
 }
 
+/// The leader tracks a lease until its own release of it is applied, even if the lease has ended earlier.
+std::uint64_t count_releases_in_flight(const NodeStep& step) {
+  std::uint64_t count = 0;
+  for (LogIndex at = step.status.applied.next(); at <= step.status.raft.last; at = at.next()) {
+    const raft::Entry* entry = step.machine.raft().entry_at(at);
+    if (entry == nullptr || entry->command == nullptr) continue;
+    for (const machine::Request& request : entry->command->requests.others()) {
+      const auto* release = std::get_if<machine::LockRelease>(&request.operation);
+      count += release != nullptr && release->is_over ? 1 : 0;
+    }
+  }
+  return count;
+}
+
 /// Whether all that was applied in this step are Raft's own entries, as a new leader's first: those end
 /// nothing.
 bool has_no_command(const NodeStep& step, LogIndex before) {
@@ -128,7 +142,7 @@ void ClaimsKept::check_book(const NodeStep& step, Leader& leader) const {
   if (step.status.booked_leases <= leader.claims.size()) return;
   while (!leader.ended.empty() && leader.ended.front().first + leader.longest < step.now)
     leader.ended.pop_front();
-  std::uint64_t most = leader.claims.size();
+  std::uint64_t most = leader.claims.size() + count_releases_in_flight(step);
   for (const auto& [at, count] : leader.ended) most += count;
   if (step.status.booked_leases > most)
     findings_->violated(oracle::kBounds, fmt::format("node {} tracks {} leases, but at most {} can be active",
