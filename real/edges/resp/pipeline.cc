@@ -56,6 +56,7 @@ machine::Request take_request(KeyCommand& command) {
 
 /// Whether a change stands behind the command that runs. If one is missed here it waits, nothing worse.
 bool Pipeline::is_change_ahead() {
+  is_other_read_ahead_ = false;
   if (ahead_.empty() || vain_looks_ahead_ >= kVainLooksAheadMax) return false;
   Command& later = asks_.later_command();
   for (std::string_view rest = ahead_;;) {
@@ -63,7 +64,9 @@ bool Pipeline::is_change_ahead() {
     if (parsed.state != ParseState::Complete) break;
     rest.remove_prefix(parsed.consumed);
     const CommandFacts* facts = later.size() > 0 ? find_command(later[0]) : nullptr;
-    if (facts == nullptr || (!facts->has_flag("write") && facts->group != "transactions")) continue;
+    if (facts == nullptr) continue;
+    if (facts->name != "get" && facts->has_flag("readonly")) is_other_read_ahead_ = true;
+    if (!facts->has_flag("write") && facts->group != "transactions") continue;
     vain_looks_ahead_ = 0;
     return true;
   }
@@ -92,14 +95,19 @@ Pipeline::Kind Pipeline::kind_of_read() {
 }
 
 /// Not behind GETs in batches: those are shared, or may have to be read again.
-bool Pipeline::may_look() const {
-  return responder_.pending_count() == 0 || asked_kind_ == Kind::Change || asked_kind_ == Kind::Look;
+bool Pipeline::may_look() {
+  if (responder_.pending_count() == 0 || asked_kind_ == Kind::Change || asked_kind_ == Kind::Look)
+    return true;
+  vain_looks_ahead_ = 0;
+  return false;
 }
 
 std::optional<Pipeline::Kind> Pipeline::kind_of_get(std::optional<GroupId> group) {
   if (responder_.pending_count() == 0) {
     responder_.set_repeating_gets(false);
     const bool has_waited = std::exchange(has_waited_for_shared_, false);
+    // That read would have to wait for a batch, which only a long pipeline makes up for.
+    if (is_other_read_ahead_ && ahead_.size() <= kSharedAheadBytesMax) return Kind::Look;
     if (!group) return has_waited || !ahead_.empty() ? Kind::Look : Kind::SharedGets;
     return has_waited || ahead_.size() > kSharedAheadBytesMax ? Kind::PipelinedGets : Kind::SharedGets;
   }

@@ -72,7 +72,7 @@ class Pipeline {
 
   bool is_change_ahead();
   Kind kind_of_read();
-  bool may_look() const;
+  bool may_look();
   /// How a GET that needs no log entry is sent; none if it has to wait. `group` is Asks::batch_group().
   std::optional<Kind> kind_of_get(std::optional<GroupId> group);
   bool spans_groups(const node::Ask& content) const;
@@ -96,6 +96,8 @@ class Pipeline {
   std::uint64_t shared_generation_ = 0;
   /// A GET had to wait for shared ones, so the client is one that does not wait for its responses.
   bool has_waited_for_shared_ = false;
+  /// The last is_change_ahead() met a read other than GET.
+  bool is_other_read_ahead_ = false;
   bool is_blocked_ = false;
 };
 
