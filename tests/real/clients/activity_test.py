@@ -58,12 +58,14 @@ class Activity(AccessTest):
             def slow_write():
                 self.take_turn(key)
                 write(key)
-                self.found = [it for it in self.top()["slow_requests"] if (it["name"], it["user"]) == (name, "shop")]
+                # On a busy machine, the read with which the CLI looks for the leader can be slow too.
+                self.found = [it for it in self.top()["slow_requests"]
+                              if (it["name"], it["user"], it["operation"]) == (name, "shop", "set")]
                 return self.found
 
             wait_for(slow_write, "no slow request is shown")
             entry = self.found[0]
-            self.assertEqual((entry["operation"], entry["outcome"]), ("set", "ok"))
+            self.assertEqual(entry["outcome"], "ok")
             self.assertRegex(entry["client"], r"^127.0.0.1:\d+$")
             self.assertEqual(entry["total_us"], sum(entry[stage] for stage in STAGES))
             self.assertGreaterEqual(entry["total_us"], 29_000)
