@@ -49,7 +49,9 @@ void LeaseBook::allow_for_slow_work(ClusterTime now, Duration length, const mach
 }
 
 void LeaseBook::postpone(const machine::Lock& claim, ClusterTime now, Told& told) const {
-  const ClusterTime until = std::min(grace_until_, slow_work_ended_ + machine::with_drift(claim.lease));
+  const ClusterTime one_lease = slow_work_ended_ + machine::with_drift(claim.lease);
+  // The log may have given more time before a renewal shortened the lease.
+  const ClusterTime until = std::min(grace_until_, std::max(one_lease, claim.ends));
   if (until <= now) return;
   PAWL_SOMETIMES("node.lease-ends-although-the-leader-stays-busy", told.postponements == kPostponementsMax);
   if (told.postponements == kPostponementsMax) return;
