@@ -117,6 +117,10 @@ Instant Admission::wake_for_held(const Dependencies& deps, const StepContext& ct
   if (deps.forwarder.outgoing().has_any_before(ctx.state.term())) return at_once;
   if (held_.empty()) return kNever;
   if (!must_hold(ctx.raft.status(), deps, ctx)) return at_once;
+  const auto is_stale = [&](const Arrival& it) {
+    return it.waiter.peer != kNobody && it.term != ctx.raft.term();
+  };
+  if (std::ranges::any_of(held_, is_stale)) return at_once;
   Instant at = deps.forwarder.outgoing().next_deadline();
   for (const Instant until : {deps.transfer.hold_until(), deps.leader.wait_until()})
     if (until > now) at = std::min(at, until);
