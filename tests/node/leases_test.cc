@@ -254,6 +254,26 @@ TEST(Leases, ARenewalThatComesTooLateAddsNoRemainingTime) {
   EXPECT_EQ(book.end_of(in_log), claim.ends);
 }
 
+TEST(Leases, AShorterRenewalInTheLogKeepsTheGraceAfterSlowWork) {
+  const ClusterTime start{};
+  machine::Lock claim;
+  claim.name = "a";
+  claim.token = 1;
+  claim.lease = seconds(1);
+  claim.ends = start + seconds(3);
+  machine::LockTable before;
+  before.put(claim);
+  LeaseBook book;
+  book.lead(Term{1}, LogIndex{1}, LogIndex{1});
+  book.allow_for_slow_work(start + seconds(4), seconds(2), before);
+  claim.lease = milliseconds(300);
+  claim.ends = start + seconds(5);
+  machine::LockTable after;
+  after.put(claim);
+  EXPECT_TRUE(book.take_over(start + milliseconds(4500), after, 1).empty());
+  EXPECT_EQ(book.take_over(claim.ends, after, 1).size(), 1U);
+}
+
 TEST(Leases, ANewLeaderPromisesNothingWhileAnExpiryWaitsForATransaction) {
   Options options;
   options.raft.members.level = kIsolationLevel;
