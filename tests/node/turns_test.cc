@@ -31,6 +31,37 @@ TEST(Turns, WritesThatArriveTogetherAreNotDelayedBeyondTheLimit) {
   EXPECT_LE(cluster.node(leader).status().waiting_bytes, options.waiting_bytes_max);
 }
 
+TEST(Turns, NobodyWaitsForATurnAtALeaderThatHasRemovedItself) {
+  Options options;
+  options.raft.members.level = kIsolationLevel;
+  Cluster cluster(3, options);
+  const std::uint64_t leader = cluster.elect();
+  commit::Pin pin{.owner = 1, .duration_ms = 1000};
+  pin.reads =
+      machine::Transaction{{store::condition({.key = "k", .target = store::Target::UnchangedSince})}, {}};
+  pin.covers_all = true;
+  cluster.ask(leader, commit::request({}, {pin}));
+  pin.owner = 2;
+  const ClientRef in_line = cluster.ask(leader, commit::request({}, {pin}));
+  cluster.settle();
+  ASSERT_FALSE(cluster.answer(in_line));
+
+  raft::Configuration members = cluster.node(leader).raft().members();
+  std::erase(members.voters, NodeId{leader});
+  cluster.step(leader, ChangeMembers{std::move(members)});
+  for (int round = 0; round < 100 && cluster.node(leader).raft().is_leader(); ++round) {
+    for (const std::uint64_t id : {1U, 2U, 3U}) cluster.sync(id);
+    // One envelope at a time, so that the leader has no further step after its last.
+    if (cluster.mail().empty()) continue;
+    auto [from, envelope] = std::move(cluster.mail().front());
+    cluster.mail().pop_front();
+    cluster.step(envelope.to.value, FromPeer{from, std::move(envelope.messages)});
+  }
+  ASSERT_FALSE(cluster.node(leader).raft().is_leader());
+  EXPECT_TRUE(cluster.answer(in_line) ||
+              cluster.wake_at(leader) <= cluster.now().monotonic + microseconds(1));
+}
+
 TEST(Turns, AHoldOnThePartitionDoesNotStopTheOwnersReads) {
   Options options;
   options.raft.members.level = kIsolationLevel;

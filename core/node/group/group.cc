@@ -69,7 +69,11 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
   excuse_slow_work(shared, ctx);
   advance(shared.liveness, choices, ctx);
   machine::Allowance unlimited;
+  const bool was_leader = raft_.is_leader();
   finish(shared.allowance != nullptr ? *shared.allowance : unlimited, ctx);
+  // A leader that commits its own removal steps down after advance() has seen it lead.
+  if (was_leader && !raft_.is_leader())
+    effects.wake_at = std::min(effects.wake_at, now.monotonic + microseconds(1));
   // A leader without followers has no heartbeat timer to trigger the step in which it quiesces.
   if (shared.liveness != nullptr && !quiescence_.is_quiescent() && raft_.is_leader() &&
       raft_.followers().empty())
