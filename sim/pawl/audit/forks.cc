@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/marks.h"
+#include "sim/pawl/render.h"
 
 namespace pawl::sim {
 namespace {
@@ -41,11 +42,13 @@ class GroupFork {
   node::Group group_;
 };
 
-bool passes_on_a_call(const node::Envelope& envelope) {
-  return std::ranges::any_of(envelope.messages, [](const node::PeerMessage& it) {
-    return std::holds_alternative<node::ForwardedRequest>(it) ||
-           std::holds_alternative<node::ForwardedOutcome>(it);
-  });
+const node::PeerMessage* forwarded_in(const node::Effects& effects) {
+  for (const node::Envelope& envelope : effects.send)
+    for (const node::PeerMessage& it : envelope.messages)
+      if (std::holds_alternative<node::ForwardedRequest>(it) ||
+          std::holds_alternative<node::ForwardedOutcome>(it))
+        return &it;
+  return nullptr;
 }
 
 const node::StateDiffers* divergence_in(const node::Effects& effects) {
@@ -81,7 +84,8 @@ std::string wake_early(const node::Node& node, GroupId id, Now now, Instant wake
     return fmt::format("it has {} within {} ms, but its timer is later", work, later.ns / 1'000'000);
   };
   if (!effects.reply.empty()) return overdue("a response to give");
-  if (std::ranges::any_of(effects.send, passes_on_a_call)) return overdue("a request or response to forward");
+  if (const node::PeerMessage* message = forwarded_in(effects))
+    return overdue("a request or response to forward") + ": " + to_text(*message);
   // While entries are in flight, their commit wakes the group, and the time until then counts as an outage.
   const LogIndex last = group.raft().last_index();
   if (last == group.applied() && fork.group().raft().last_index() != last) return overdue("an entry to log");
