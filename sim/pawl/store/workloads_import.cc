@@ -15,8 +15,9 @@ namespace {
 
 std::optional<store::ImportReply> send_step(PawlSession& me, const store::ImportRequest& step) {
   machine::Outcome outcome = me.ask(machine::Request{me.fresh_key(), store::operation({step})}, seconds(1));
-  // While the cluster's clock is behind, it may have no room for any of this client's keys.
-  if (!outcome && outcome.error().code == ErrorCode::KeysFull)
+  // While the cluster's clock is behind, it may have no room for this client's keys, or find them too new.
+  if (!outcome &&
+      (outcome.error().code == ErrorCode::KeysFull || outcome.error().code == ErrorCode::KeyFromFuture))
     outcome = me.ask(machine::Request{std::nullopt, store::operation({step})}, seconds(1));
   const auto* reply = outcome ? store::reply_as<store::ImportReply>(*outcome) : nullptr;
   return reply == nullptr ? std::nullopt : std::optional(*reply);
