@@ -42,7 +42,8 @@ class Quick(BackupTest):
     def test_a_running_node_acknowledges_nothing_without_its_directory(self):
         node = self.started(1).nodes[0]
         self.assertEqual(ask(node, "INCR orders"), 1)
-        shutil.rmtree(node.data)
+        # The node may create a file meanwhile, which makes one attempt fail.
+        wait_for(lambda: shutil.rmtree(node.data, ignore_errors=True) or not node.data.exists(), "the deletion")
         self.assertNotEqual(ask_once(node, "INCR orders"), 2)
         self.assertEqual(node.process.wait(60), 74)
         self.assertIn("was deleted while the node was running", node.log_tail())
