@@ -26,6 +26,11 @@ const raft::Entry* inherited_configuration(const NodeStep& step) {
   return nullptr;
 }
 
+/// A clock that stands still during the node's own slow steps, in which it cannot hear anybody.
+Instant listening_time(const NodeStep& step) {
+  return std::max(step.now, step.slow_until) - step.slow_time;
+}
+
 }  // namespace
 
 std::string_view illegal_transition(const raft::Configuration& previous, const raft::Configuration& next) {
@@ -44,13 +49,13 @@ void MemberChanges::stepped(const NodeStep& step, const LogBook& logs) {
   if (leader.term != status.term) {
     leader = {.term = status.term};
     if (const raft::Entry* inherited = inherited_configuration(step))
-      adopt(leader, *inherited->members, inherited->index, step.now);
+      adopt(leader, *inherited->members, inherited->index, listening_time(step));
     else
-      adopt(leader, step.machine.raft().settled_members().members, status.base.index, step.now);
+      adopt(leader, step.machine.raft().settled_members().members, status.base.index, listening_time(step));
   }
   for (const Heard& heard : step.heard) {
     if (heard.what != Heard::What::Answer || heard.term != status.term) continue;
-    leader.heard_at[heard.from] = step.now;
+    leader.heard_at[heard.from] = listening_time(step);
     leader.responded.insert(heard.from);
   }
   const bool has_own_commit = logs.term_at(step.node, status.commit) == status.term;
@@ -62,7 +67,7 @@ void MemberChanges::stepped(const NodeStep& step, const LogBook& logs) {
       if (!why.empty())
         findings_->violated(oracle::kMembership, fmt::format("node {} changed the membership in entry {} {}",
                                                              step.node.value, entry.index.value, why));
-      adopt(leader, *entry.members, entry.index, step.now);
+      adopt(leader, *entry.members, entry.index, listening_time(step));
     }
   }
   // A leader may accept another order in the step that commits its demotion; it completes that change first.
@@ -91,8 +96,8 @@ std::string_view MemberChanges::objection(const NodeStep& step, const Leader& le
   const auto is_reachable = [&](NodeId voter) {
     const auto heard = leader.heard_at.find(voter);
     if (heard == leader.heard_at.end()) return false;
-    return voter == self ||
-           step.now < std::max(heard->second, pulse_of(voter, step.pulses).at) + election_timeout_;
+    return voter == self || listening_time(step) < heard->second + election_timeout_ ||
+           step.now < pulse_of(voter, step.pulses).at + election_timeout_;
   };
   if (!has_majority({.voters = next.voters, .outgoing = {}}, is_reachable))
     return "although it cannot reach a majority of the new voters";
