@@ -277,6 +277,8 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
     local_reads_.serve(queries_, ctx);
     refuse_excess_retries(others, count_waiting() - forwarded().count, ctx);
   }
+  // The next step may be far off, and should not find leases that have ended.
+  if (!output.committed.empty() && leases_.count() > 0) leases_.refresh(ctx);
   pending_.fail_if_leadership_lost(ctx);
   state_.limit_recent_history(time_.read(ctx.now.monotonic), options_.recent_history_bytes_max);
   ephemeral_.serve(pending_.ephemeral(), ctx);
