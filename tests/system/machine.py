@@ -76,6 +76,9 @@ class Machine:
             errors = done.stderr.decode(errors="replace")
             if done.returncode != 0 and "No space left" in errors:
                 raise OSError(errno.ENOSPC, errors)
+            # The next sync may succeed although this one has dropped data. The host restarts, and is asked again.
+            if done.returncode != 0 and "Input/output error" in errors:
+                raise OSError(errno.EIO, errors)
             if done.returncode != 0:
                 write_durably("probe", b"x")
             reply |= {"status": done.returncode, "output": base64.b64encode(done.stdout).decode(), "errors": errors}
