@@ -5,6 +5,7 @@
 #include "real/base/clock.h"
 #include "real/disk/members_file.h"
 #include "real/disk/room.h"
+#include "real/disk/unfinished_recovery.h"
 #include "real/healing/outvoted.h"
 #include "real/healing/renewal.h"
 #include "real/healing/restore_check.h"
@@ -40,6 +41,7 @@ LogMessage loaded_message(const std::string& path, const std::vector<node::Boot>
 std::expected<Folder, Failure> open_folder(const Config& config, const Log& log) {
   if (config.storage == StorageKind::Memory && !config.is_dev)
     log.warn("storage is in memory: a restart loses this node's data");
+  if (auto finished = refuse_if_unfinished(config.data); !finished) return std::unexpected(finished.error());
   auto folder =
       Folder::open(config.data, {.cluster = config.cluster, .node = config.id, .storage = config.storage});
   if (!folder || folder->is_in_memory()) return folder;

@@ -19,6 +19,7 @@
 #include "core/base/digest.h"
 #include "real/base/text_file.h"
 #include "real/disk/durable_file.h"
+#include "real/disk/unfinished_recovery.h"
 
 namespace pawl::real {
 namespace {
@@ -126,7 +127,8 @@ bool is_virgin(const std::string& path) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
     const std::string name = entry.path().filename();
-    if (name != "LOCK" && name != "identity.next" && name != "lost+found") return false;
+    if (name != "LOCK" && name != "identity.next" && name != "lost+found" && name != kUnfinishedFile)
+      return false;
   }
   return !error;
 }
@@ -239,6 +241,7 @@ std::expected<void, Failure> Folder::remove_log_and_rows() const {
 }
 
 std::expected<Folder, Failure> Folder::look(const std::string& path, Layout layout) {
+  if (auto finished = refuse_if_unfinished(path); !finished) return std::unexpected(finished.error());
   const std::string identity_path = path + "/identity";
   const auto text = read_file(identity_path);
   if (!text) return std::unexpected(text.error());

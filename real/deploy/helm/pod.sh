@@ -55,8 +55,10 @@ start() {
   trap 'exit 0' TERM
   while [ -n "${AWAIT_RECOVERY:-}" ]; do pause "for a recovery: reinstall without recover=true when it is done"; done
   if [ "$id" = 1 ] && [ -n "${AWAIT_RESTORE:-}" ]; then
-    # A restore writes this file last, and holds the lock until it exits.
-    until [ -e $data/marks ] && flock -n $data/LOCK true; do pause "for a backup: run pod.sh restore in this pod"; done
+    # A restore holds the lock until it exits.
+    until [ -e $data/marks ] && [ ! -e $data/unfinished ] && flock -n $data/LOCK true; do
+      pause "for a backup: run pod.sh restore in this pod"
+    done
   fi
   pod_count=$(cat "${0%/*}/pod-count")
   others=$(seq "$pod_count" | sed "/^$id\$/d")
@@ -84,8 +86,10 @@ restore() {
 # Sets this pod's data aside, so that it later joins the recovered cluster with an empty directory.
 begin_recovery() {
   [ -n "${AWAIT_RECOVERY:-}" ] || refuse "run this in a release with recover=true"
+  # The sources of a recovery that has failed are in place, and pawld replaces what it has written.
+  [ ! -e $data/unfinished ] || return 0
   if [ -e $old/recovered ] || { [ -e $members_file ] && [ -e "$old/node-$id" ]; }; then
-    refuse "$old is left from an earlier recovery; remove it first"
+    refuse "$old holds the sources of an earlier recovery; to recover again, move it away, and keep it until then"
   fi
   mkdir -p $old
   [ ! -e $members_file ] || mv $data "$old/node-$id"
