@@ -4,9 +4,16 @@
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
 #include <filesystem>
-#include <set>
+#include <optional>
 #include <system_error>
+#include <tuple>
+#include <vector>
+
+#include "real/backup/file.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -18,6 +25,28 @@ bool is_backup_name(std::string name) {
   for (char& c : name)
     if (c >= '0' && c <= '9') c = '0';
   return name == "pawl-00000000T000000Z.backup";
+}
+
+/// A run that is alive writes more often than this.
+constexpr std::chrono::minutes kPartialFileAgeMax{10};
+
+bool is_left_by_dead_run(const std::filesystem::path& file) {
+  const std::string name = file.filename();
+  const std::size_t suffix = name.find(".partial-");
+  if (suffix == std::string::npos || !is_backup_name(name.substr(0, suffix))) return false;
+  std::error_code error;
+  const auto written = std::filesystem::last_write_time(file, error);
+  return !error && std::filesystem::file_time_type::clock::now() - written > kPartialFileAgeMax;
+}
+
+/// Reads only the header. Absent if that cannot be read.
+std::optional<std::string> cluster_of_backup(const std::filesystem::path& file) {
+  std::optional<std::string> name;
+  std::ignore = backup::read_backup(file, [&](const v1::BackupPart&, const backup::Contents& contents) {
+    name = contents.header().cluster_name();
+    return backup::Checked(std::unexpected("the rest is not needed"));
+  });
+  return name;
 }
 
 }  // namespace
@@ -33,14 +62,34 @@ std::expected<std::string, Failure> next_backup_path(const std::string& director
 
 std::expected<void, Failure> delete_old_backups(const std::string& newest, std::uint64_t keep) {
   const std::filesystem::path kept(newest);
-  std::set<std::filesystem::path> others;
+  const std::optional<std::string> cluster = cluster_of_backup(kept);
+  std::vector<std::filesystem::path> own;
+  std::vector<std::filesystem::path> unwanted;
+  std::uint64_t foreign_count = 0;
   std::error_code error;
   for (std::filesystem::directory_iterator file(kept.parent_path(), error), end; !error && file != end;
-       file.increment(error))
-    if (is_backup_name(file->path().filename()) && file->path().filename() != kept.filename())
-      others.insert(file->path());
-  for (; !error && others.size() >= keep; others.erase(others.begin()))
-    std::filesystem::remove(*others.begin(), error);
+       file.increment(error)) {
+    const std::filesystem::path& path = file->path();
+    if (is_left_by_dead_run(path)) unwanted.push_back(path);
+    if (!is_backup_name(path.filename()) || path.filename() == kept.filename()) continue;
+    std::error_code ignored;
+    if (file->file_size(ignored) == 0 || (cluster && cluster_of_backup(path) == cluster))
+      own.push_back(path);
+    else
+      ++foreign_count;
+  }
+  // A name that is later than the newest one came from a wrong clock, and must not hold a place for ever.
+  std::ranges::sort(own, {}, [&](const std::filesystem::path& path) {
+    return std::pair(path.filename() < kept.filename(), path.filename());
+  });
+  for (std::size_t i = 0; own.size() - i >= keep; ++i) unwanted.push_back(own[i]);
+  for (const std::filesystem::path& path : unwanted)
+    if (!error) std::filesystem::remove(path, error);
+  if (foreign_count > 0)
+    fmt::print(stderr,
+               "pawl: warning: the directory also has backups that are unreadable or of another cluster "
+               "({}); they are never deleted\n",
+               foreign_count);
   if (!error) return {};
   return std::unexpected(Failure{
       kExitDisk, fmt::format("saved {}, but cannot delete older backups: {}", newest, error.message())});

@@ -12,8 +12,8 @@ namespace pawl::real::cli {
 /// The path for a backup that begins now. The directory must exist.
 std::expected<std::string, Failure> next_backup_path(const std::string& directory);
 
-/// Deletes the oldest backups beside `newest` until `keep` are left, including that one. Files with other
-/// names are not touched.
+/// Deletes the oldest backups of its cluster beside `newest` until `keep` are left, including that one, and
+/// the partial files of dead runs. `keep` is at least 1. Other files are not touched.
 std::expected<void, Failure> delete_old_backups(const std::string& newest, std::uint64_t keep);
 
 }  // namespace pawl::real::cli

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import json
+import os
 import random
 import signal
 import threading
@@ -24,7 +25,8 @@ class Quick(BackupTest):
         for target, count in (directory, 0), (directory, "x"), (directory / "none", 1), ("-", 1):
             self.pawl(node, "backup", target, "--keep", count, status=64)
         saved = json.loads(self.pawl(node, "--format", "json", "backup", directory, "--keep", 4))["file"]
-        kept = {*others, *old[1:], saved.split("/")[-1]}
+        # Dates in the future count as oldest.
+        kept = {*others, *old[:2], old[3], saved.split("/")[-1]}
         self.assertEqual({it.name for it in directory.iterdir()}, kept)
         # The new one stays although others are dated later.
         saved = json.loads(self.pawl(node, "--format", "json", "backup", directory, "--keep", 1))["file"]
@@ -32,6 +34,20 @@ class Quick(BackupTest):
         node.kill()
         self.pawl(node, "backup", directory, "--keep", 1, status=69, timeout_s=0.2)
         self.assertEqual({it.name for it in directory.iterdir()}, {*others, saved.split("/")[-1]})
+
+    def test_keep_spares_other_clusters_and_removes_dead_runs(self):
+        directory = self.directory()
+        self.pawl(self.started(1).nodes[0], "backup", directory / "pawl-20010101T000000Z.backup")
+        (directory / "pawl-20020101T000000Z.backup").write_text("unreadable")
+        (directory / "pawl-20030101T000000Z.backup.partial-living").write_text("x")
+        kept = {it.name for it in directory.iterdir()}
+        dead = directory / "pawl-20040101T000000Z.backup.partial-123456"
+        dead.write_text("x")
+        os.utime(dead, (time.time() - 3600,) * 2)
+        node = self.started(1).nodes[0]
+        self.pawl(node, "backup", directory / "pawl-20050101T000000Z.backup")
+        saved = json.loads(self.pawl(node, "--format", "json", "backup", directory, "--keep", 1))["file"]
+        self.assertEqual({it.name for it in directory.iterdir()}, {*kept, saved.split("/")[-1]})
 
     def test_every_node_reports_the_last_stored_backup(self):
         cluster = self.cluster(3)
