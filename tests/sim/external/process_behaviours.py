@@ -342,6 +342,23 @@ def spinning_threads():
 
 
 @case
+def spinning_with_a_counter_and_a_lock():
+    code = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, mmap.PROT_READ | mmap.PROT_WRITE | mmap.PROT_EXEC)
+    # long spin(long* w) { do { lock; ++w[1]; lock; w[2] |= 1; lock; w[2] &= 0; } while (w[0] == 0); return w[0]; }
+    code[:27] = bytes.fromhex("f048834708 01 f048834f10 01 f048836710 00 488b07 4885c0 74e6 c3")
+    spin = ctypes.CFUNCTYPE(ctypes.c_long, ctypes.c_void_p)(ctypes.addressof(ctypes.c_char.from_buffer(code)))
+    words = (ctypes.c_long * 3)()
+
+    def take_lock_and_end_the_spin():
+        while words[2]:
+            time.sleep(0.001)
+        words[0] = 7
+
+    later(take_lock_and_end_the_spin)
+    return spin(ctypes.addressof(words)), words[1] > 0
+
+
+@case
 @in_child
 def limits():
     files, old = resource.RLIMIT_NOFILE, ctypes.create_string_buffer(16)
