@@ -283,7 +283,8 @@ class Operator:
             await cluster.start(node)
             cluster.nodes = [*cluster.nodes, node]
             await cluster.until("member", "add", id)
-        await cluster.until("group", "replicas", len(nodes))
+        if self.groups > 1:
+            await cluster.until("group", "replicas", len(nodes))
         await cluster.healthy()
         reached("members are added")
 

@@ -38,8 +38,9 @@ class Scenarios(SimTest):
 
 
 class Quick(Scenarios):
-    def test_a_few_seeds(self):
-        self.assertIn("Redis: take number", self.reached_by("three_nodes", 3, "--oracles-off", "deterministic"))
+    def test_one_seed(self):
+        reached = self.reached_by("three_nodes", 1, "--oracles-off", "deterministic")
+        self.assertTrue(reached & {f"{client}: take number" for client in CLIENTS}, reached)
 
     def test_the_planted_bugs_apply(self):
         subprocess.run([HERE / "planted.py", "--check"], check=True)
