@@ -42,6 +42,8 @@ struct VerbExample {
 constexpr auto kVerbExamples = std::to_array<VerbExample>({
     {"run", "crashes.textproto --runs 100 --jobs 4 --stop --minimize"},
     {"run", "--workload lin-kv --runs 20 -- python3 kv.py", "--bin"},
+    {"init", "--client postgres -- postgres -D db"},
+    {"init", "etcd"},
     {"replay", "crashes.textproto --seed 9"},
     {"minimize", "crashes.textproto --seed 9 --save small.textproto"},
     {"cause", "crashes.textproto --seed 9 --jobs 4"},

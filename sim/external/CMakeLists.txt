@@ -28,18 +28,30 @@ pawl_library(pawl_sim_disk
   LIBS pawl_sim)
 
 pawl_library(pawl_maelstrom
+  maelstrom/bank_workload.cc maelstrom/lock_workload.cc maelstrom/queue_workload.cc drivers/client_protocol.cc
   maelstrom/client.cc maelstrom/committed_offsets.cc maelstrom/detector_reports.cc maelstrom/eventual_workloads.cc
   maelstrom/history.cc maelstrom/json.cc
   maelstrom/kafka_workload.cc maelstrom/key_workloads.cc maelstrom/message.cc maelstrom/services.cc
   maelstrom/stateless_workloads.cc maelstrom/topology.cc maelstrom/workload.cc
   LIBS pawl_sim nlohmann_json::nlohmann_json)
 
+file(GLOB examples CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/examples examples/clients/*.py
+     examples/servers/*.* examples/servers/myid examples/servers/popular/*.*)
+list(TRANSFORM examples PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/examples/ OUTPUT_VARIABLE example_paths)
+set(embedded_examples ${CMAKE_CURRENT_BINARY_DIR}/examples.cc)
+add_custom_command(OUTPUT ${embedded_examples} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} "-DFILES=${examples}" -DOUTPUT=${embedded_examples} -P ../drivers/embed_examples.cmake
+                   DEPENDS ${example_paths} drivers/embed_examples.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/examples)
+pawl_library(pawl_sim_examples ${embedded_examples})
+
 pawl_library(pawl_sim_external
+  drivers/client_pipe.cc drivers/shipped_clients.cc drivers/workload_reader.cc drivers/workload_run.cc
+  init/init_verb.cc init/server_guess.cc servers/run_results.cc
   all_faults.cc command.cc command_line.cc consistency_models.cc flags.cc program_node.cc scenario.cc system.cc test_verb.cc
   gap_list.cc machine_settings.cc storm_watch.cc thread_choices.cc verdicts.cc servers/fault_hosts.cc servers/service_watch.cc
   servers/antithesis.cc servers/cluster_reader.cc servers/cluster_run.cc servers/driver_history.cc servers/host_machine.cc
-  servers/running_command.cc servers/server_host.cc servers/server_scenario.cc servers/server_system.cc
-  LIBS pawl_maelstrom pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
+  servers/preparation.cc servers/running_command.cc servers/server_host.cc servers/server_scenario.cc servers/server_system.cc
+  LIBS pawl_maelstrom pawl_sim_examples pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
 # Each system instantiates the simulator's templates, which is most of the compile time.
 set_source_files_properties(system.cc servers/server_system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The nodes' processes take nearly all of the time.

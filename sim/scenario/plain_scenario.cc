@@ -61,11 +61,12 @@ Complaint check_external_fields(const proto::PlainScenario& scenario, const Spot
   const bool has_any = scenario.has_workload() || !scenario.command().empty() || scenario.has_topology() ||
                        scenario.has_consistency_models() || scenario.has_cpus() || scenario.has_file_system();
   const bool has_servers = !scenario.server().empty() || scenario.has_setup() || !scenario.driver().empty() ||
-                           scenario.has_check() || !scenario.action().empty() || scenario.has_start_time();
+                           scenario.has_check() || !scenario.action().empty() || scenario.has_start_time() ||
+                           scenario.has_all_faults();
   if (has_servers && !words.has_servers)
-    return complaint_at(
-        top, "title", -1,
-        "server, setup, driver, check, action and start_time are only for scenarios of real servers");
+    return complaint_at(top, "title", -1,
+                        "server, setup, driver, check, action, start_time and all_faults are only for "
+                        "scenarios of real servers");
   if (words.has_external_nodes || !has_any) return std::nullopt;
   return complaint_at(top, "title", -1,
                       "workload, command, topology, consistency_models, cpus and file_system are for "

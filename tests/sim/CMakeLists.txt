@@ -58,7 +58,8 @@ external_test(sim_servers_campaign servers_test.py campaign Sockets Verdicts Slo
 external_test(sim_variation_test variation_test.py sim Quick)
 external_test(sim_variation_campaign variation_test.py campaign Slow)
 external_test(sim_cpython_campaign cpython_test.py campaign)
-external_test(sim_popular_servers_campaign popular_servers_test.py campaign)
+# The step `servers` of ci/test runs the other classes, and popular_servers_test.py.
+external_test(sim_clients_test clients_test.py sim Quick)
 external_test(sim_verdicts_test verdicts_test.py sim Quick)
 external_test(sim_verdicts_campaign verdicts_test.py campaign Slow)
 external_test(sim_power_cut_campaign power_cut_test.py campaign Rules RealExt4)

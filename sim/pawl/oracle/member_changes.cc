@@ -27,9 +27,7 @@ const raft::Entry* inherited_configuration(const NodeStep& step) {
 }
 
 /// A clock that stands still during the node's own slow steps, in which it cannot hear anybody.
-Instant listening_time(const NodeStep& step) {
-  return std::max(step.now, step.slow_until) - step.slow_time;
-}
+Instant listening_time(const NodeStep& step) { return std::max(step.now, step.slow_until) - step.slow_time; }
 
 }  // namespace
 

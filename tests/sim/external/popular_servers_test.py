@@ -1,31 +1,55 @@
-"""The scenarios for servers that Debian has pass and repeat. Usage: popular_servers_test.py PAWL_SIM [TEST...]"""
+"""The manual's table of popular servers. Usage: popular_servers_test.py PAWL_SIM [TEST...]
 
-import shutil
+`ci/test servers` installs the servers and runs this.
+"""
+
+import os
+import re
 import sys
 
 sys.dont_write_bytecode = True
 
-from harness import EXAMPLES, SimTest, main  # noqa: E402
+from harness import EXAMPLES, HERE, SimTest, main  # noqa: E402
+
+PAGE = HERE.parents[2] / "docs/simulator/popular-servers.md"
+NAMES = re.findall(r"(?m)^\| `([\w-]+)` \|", PAGE.read_text())
 
 
 class Popular(SimTest):
     def setUp(self):
         super().setUp()
-        shutil.copytree(EXAMPLES / "servers/popular", self.directory, dirs_exist_ok=True)
-        self.environment["PATH"] = "/usr/bin:/bin:/usr/sbin"
+        del self.environment["PAWL_SIM_CHECK_NAMES"]
+
+    def test_the_table_has_every_scenario(self):
+        self.assertEqual(sorted(path.stem for path in EXAMPLES.glob("servers/popular/*.textproto")), sorted(NAMES))
 
     def test_they_pass_and_repeat(self):
-        for name in ("postgresql", "mariadb", "nginx", "haproxy-gunicorn"):
+        for name in NAMES:
             with self.subTest(name):
-                self.sim(f"run {name}.textproto --rerun-every 1 --step-timeout 60", says=" 0 violations, 0 unknown")
+                text = (EXAMPLES / f"servers/popular/{name}.textproto").read_text()
+                runs = 10 if "workload:" in text else 3
+                output = self.sim(f"run {EXAMPLES}/servers/popular/{name}.textproto --runs {runs} --rerun-every {runs}"
+                                  f" --jobs {os.cpu_count()} --step-timeout 300", says=" 0 violations, 0 unknown")
+                seconds = float(re.search(r"\(([\d.]+) s of processor", output)[1])
+                print(f"servers: {name} takes {seconds / runs:.0f} CPU seconds a seed", flush=True)
 
     def test_postgresql_loses_a_commit_without_fsync(self):
-        scenario = self.directory / "postgresql.textproto"
-        # Without fsync a power cut also empties the lock files, and could take the table itself.
-        start = "rm -f pg/postmaster.pid /tmp/.s.*; exec sh postgresql.sh -c fsync=off"
-        text = scenario.read_text().replace("exec sh postgresql.sh", start).replace("KILL_PROCESS", "CRASH")
-        scenario.write_text(text.replace("as n' postgres", r"as n' -c \"copy t to program 'cat; sync'\" postgres"))
-        self.fails("postgresql.textproto --runs 10 --step-timeout 60", (), "the counter went from")
+        # Without fsync a power cut also empties the lock files, and would take a new table with it.
+        (self.directory / "s.textproto").write_text(r"""
+            title: "fsync=off"
+            server {
+              hosts: "db"
+              prepare: "/usr/lib/postgresql/*/bin/initdb -N -A trust pg &&"
+                       " echo 'create table pawl_items (id serial primary key, v text)' |"
+                       " /usr/lib/postgresql/*/bin/postgres --single -D pg postgres"
+              command: "rm -f pg/postmaster.pid /tmp/.s.*;"
+                       " exec /usr/lib/postgresql/*/bin/postgres -D pg -k /tmp -c fsync=off"
+              local_clients: true
+            }
+            driver { workload: "set" client: "postgres" }
+            span { faults_ms: 2000 }
+            fault { kind: CRASH aim: NOW every_ms { min: 500 max: 1500 } lasts_ms { min: 50 max: 300 } }""")
+        self.fails("s.textproto --runs 10 --step-timeout 120", (), "is lost")
 
 
 if __name__ == "__main__":

@@ -78,11 +78,6 @@ class Programs(Examples):
         self.sim("replay s.textproto --no-evidence", says="Node.js got :1")
         self.sim("run s.textproto --rerun-every 1", says=CLEAN)
 
-    def test_postgresql_is_refused_in_one_line(self):
-        [initdb, *_] = pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb")
-        self.write(f'title: "t" server {{ hosts: "db" command: "{initdb} -D db" }} driver {{ command: "true" }}')
-        self.assertEqual(1, len(self.sim("run s.textproto", code=65, says="in postgres").splitlines()))
-
 
 class Pawld(Examples):
     def test_stays_linearizable_and_takes_no_restart_for_a_restore(self):

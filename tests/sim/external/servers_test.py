@@ -197,6 +197,23 @@ class Verdicts(ServerTest):
         self.replay(server(), driver(), 'action { host: "db" at_ms: 0 command: "false" }', code=1,
                     says="ran an action that")
 
+    def test_a_prepared_disk_is_durable_and_repeats(self):
+        prepare = 'prepare: "mkdir made && od -N8 /dev/urandom > made/$HOST && ln -s made/$HOST link"'
+        trace = self.replay(server(f"sed 's/^0000000/has/' link; {program('serve')}", prepare),
+                            driver("import time; time.sleep(2)"), CRASHES)
+        self.assertGreater(len(seen := re.findall("log: has (.+)", trace)), 1)
+        self.assertEqual({seen[0]}, set(seen))
+        self.sim("replay s.textproto --seed 2 --no-evidence", says=f"log: has {seen[0]}")
+
+    def test_a_service_starts_after_its_database_and_restarts(self):
+        service = python("import os, socket; s = socket.create_connection(('db', 80)); s.send(b'read\\n'); s.recv(9)\n"
+                         "print(os.environ['NAME'])\nlistener = socket.create_server(('', 81))\n"
+                         "import time; time.sleep(1 if os.environ['PAWL_START'] == '1' else 999)")
+        settings = 'hosts: "app" after: "db" env: "NAME=I am $HOST"'
+        blocks = server(f"sleep 1; {program('serve')}"), driver("import time; time.sleep(2)")
+        self.replay(*blocks, block("server", service, settings), code=1, says="(?s)I am app.*crash .*app exited")
+        self.replay(*blocks, block("server", service, f"{settings} restart_ms: 300"), says="(?s)log: I am app.*log: I am")
+
     def test_runs_that_differ_name_the_call(self):
         growing, done = self.directory / "growing", threading.Event()
         growing.touch()
@@ -223,6 +240,11 @@ class Verdicts(ServerTest):
                 ([server(), driver(more='model: "registry"')], "there is no model 'registry'"),
                 ([server(), driver(more='files: "missing"')], "missing is not a file"),
                 ([server(), driver(more="count: 40")], "may have 31 hosts"),
+                ([server(more='prepare: "echo oops; exit 3"'), driver()], "prepare command of db: .*status 3.*oops"),
+                ([server(more='prepare: "sleep 999"'), driver()], "did not end within 600 s"),
+                ([server(more='after: "db"'), driver()], "no earlier server block has the host"),
+                ([server(more="restart_ms: 0"), driver()], "restart_ms must be at least 1"),
+                ([server(), driver(more='env: "NAME"')], "is not NAME=VALUE"),
                 ([server(), server(), driver()], "two hosts are called db"),
                 ([server(more='hosts: "../x"'), driver()], "is no host name"),
                 ([server(more="ready { port: 70000 }"), driver()], "port must be between"),

@@ -1,0 +1,87 @@
+"""What the shipped clients share: reading operations, the time limit, and telling "fail" from "unknown"."""
+
+import argparse
+import contextlib
+import json
+import os
+import signal
+import sys
+from typing import Any, Iterator
+
+SERVERS = os.environ["PAWL_SERVERS"].split()
+# The simulator kills a client that takes the whole time, and starting it again is slow.
+TIMEOUT = int(os.environ["PAWL_TIMEOUT_MS"]) / 1000 * 0.75
+
+
+class Refused(Exception):
+    """The server has answered that it did nothing. The connection is still good."""
+
+
+class TimedOut(BaseException):
+    """It is no Exception, so that no library catches it and tries again."""
+
+
+class Client:
+    """Has a method for each operation, such as `set_add`, which gets the operation's fields."""
+
+    def connect(self, server: str) -> None:
+        raise NotImplementedError
+
+    def close(self) -> None:
+        raise NotImplementedError
+
+    def call(self, name: str, fields: dict[str, Any]) -> Any:
+        return getattr(self, name)(**fields)
+
+    def had_no_effect(self, error: BaseException) -> bool:
+        """Whether a write that has raised this can never take effect. In doubt, say no."""
+        return False
+
+
+def new_parser(description: str, port: int) -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("--port", type=int, default=port)
+    return parser
+
+
+@contextlib.contextmanager
+def time_limit(seconds: float) -> Iterator[None]:
+    def interrupt(*_: object) -> None:
+        raise TimedOut(f"no answer within {seconds} s")
+
+    signal.signal(signal.SIGALRM, interrupt)
+    signal.setitimer(signal.ITIMER_REAL, seconds)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+
+
+def disconnect(client: Client) -> None:
+    with contextlib.suppress(Exception, TimedOut), time_limit(TIMEOUT / 10):
+        client.close()
+
+
+def serve(client: Client) -> None:
+    connected_to = None
+    for line in sys.stdin:
+        # `from` is a keyword of Python.
+        fields = {"source" if name == "from" else name: value for name, value in json.loads(line).items()}
+        workload, function, server = (fields.pop(name) for name in ("workload", "f", "server"))
+        if connected_to not in (None, server):
+            disconnect(client)
+            connected_to = None
+        try:
+            with time_limit(TIMEOUT):
+                if connected_to is None:
+                    client.connect(server)
+                    connected_to = server
+                answer = {"type": "ok", "value": client.call(f"{workload}_{function}".replace("-", "_"), fields)}
+        except Refused as error:
+            answer = {"type": "fail", "error": str(error)}
+        except (Exception, TimedOut) as error:
+            is_certain = connected_to is None or function == "read" or client.had_no_effect(error)
+            answer = {"type": "fail" if is_certain else "unknown", "error": f"{type(error).__name__}: {error}".strip()}
+            disconnect(client)
+            connected_to = None
+        print(json.dumps(answer), flush=True)

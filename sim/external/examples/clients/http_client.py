@@ -1,0 +1,75 @@
+"""A client of any HTTP service. Each operation has a template: `METHOD URL`, and optionally a body."""
+# Names: http
+# Workloads: register cas-register set counter unique-ids queue
+
+import argparse
+import http.client
+import json
+import re
+import sys
+import urllib.parse
+from typing import Any
+
+from client_loop import Client, Refused, serve
+
+FUNCTIONS = ("read", "write", "cas", "add", "generate", "enqueue", "dequeue")
+REQUEST_TIMEOUT = 408
+
+
+class NotConnected(Exception):
+    pass
+
+
+class Http(Client):
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.options = options
+        self.server = ""
+
+    def connect(self, server: str) -> None:
+        self.server = server
+
+    def close(self) -> None:
+        pass
+
+    def had_no_effect(self, error: BaseException) -> bool:
+        return isinstance(error, NotConnected)
+
+    def send(self, template: str, fields: dict[str, Any]) -> tuple[int, str]:
+        # Other braces, such as those of a JSON body, stay as they are.
+        request = re.sub(r"\{(\w+)\}", lambda name: str(fields.get(name[1], name[0])), template)
+        method, address, *body = request.split(" ", 2)
+        url = urllib.parse.urlsplit(address)
+        headers = {name: value.strip() for name, value in (each.split(":", 1) for each in self.options.header)}
+        connection = http.client.HTTPConnection(url.netloc)
+        try:
+            try:
+                connection.connect()
+            except OSError as error:
+                raise NotConnected(error) from error
+            connection.request(method, url._replace(scheme="", netloc="").geturl(), "".join(body).encode(), headers)
+            response = connection.getresponse()
+            return response.status, response.read().decode(errors="replace")
+        finally:
+            connection.close()
+
+    def call(self, name: str, fields: dict[str, Any]) -> Any:
+        function = name.rpartition("_")[2]
+        template = getattr(self.options, function) or sys.exit(f"the workload needs a template for --{function}")
+        status, text = self.send(template, {**fields, "from": fields.get("source"), "server": self.server})
+        if function == "cas" and status in (404, 409, 412):
+            return False
+        if function in ("read", "dequeue") and status in (204, 404):
+            return None
+        if not 200 <= status < 300:
+            is_certain = 400 <= status < 500 and status != REQUEST_TIMEOUT
+            raise (Refused if is_certain else RuntimeError)(f"status {status}: {text[:100]}")
+        if name in ("set_read", "counter_read"):
+            return json.loads(text)
+        return function == "cas" or text.strip()
+
+
+parser = argparse.ArgumentParser(description=__doc__)
+for each in FUNCTIONS:
+    parser.add_argument(f"--{each}", metavar="TEMPLATE")
+parser.add_argument("--header", action="append", default=[], metavar="NAME:VALUE")
+serve(Http(parser.parse_args()))

@@ -1,0 +1,69 @@
+"""A client of MongoDB: one server, or a replica set."""
+# Names: mongodb
+# Workloads: set register counter unique-ids
+# Port: 27017
+# Needs: pymongo, Debian's python3-pymongo or conda-forge's pymongo
+
+import argparse
+from typing import Any
+
+import pymongo  # type: ignore
+
+from client_loop import SERVERS, TIMEOUT, Client, new_parser, serve
+
+
+class MongoDb(Client):
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.options = options
+        self.database: Any = None
+
+    def connect(self, server: str) -> None:
+        # The library finds the primary and reconnects by itself.
+        if self.database is not None:
+            return
+        options, concern = self.options, self.options.write_concern
+        hosts = SERVERS if options.replica_set else [server]
+        settings = {"replicaSet": options.replica_set} if options.replica_set else {}
+        self.database = pymongo.MongoClient(
+            [f"{host}:{options.port}" for host in hosts], w=int(concern) if concern.isdigit() else concern,
+            journal=concern == "majority", retryWrites=False, retryReads=False, socketTimeoutMS=TIMEOUT * 600,
+            connectTimeoutMS=TIMEOUT * 300, serverSelectionTimeoutMS=TIMEOUT * 300, **settings).pawl
+
+    def close(self) -> None:
+        pass
+
+    def had_no_effect(self, error: BaseException) -> bool:
+        return isinstance(error, pymongo.errors.ServerSelectionTimeoutError)
+
+    def find(self, collection: str, query: dict[str, Any], level: str) -> list[Any]:
+        is_durable = self.options.replica_set and self.options.write_concern == "majority"
+        concern = pymongo.read_concern.ReadConcern(level if is_durable else "local")
+        return [each["v"] for each in self.database.get_collection(collection, read_concern=concern).find(query)]
+
+    def register_read(self, key: int) -> Any:
+        return next(iter(self.find("registers", {"_id": key}, "linearizable")), None)
+
+    def register_write(self, key: int, value: str) -> None:
+        self.database.registers.replace_one({"_id": key}, {"v": value}, upsert=True)
+
+    def set_add(self, value: str) -> None:
+        self.database.elements.insert_one({"v": value})
+
+    def set_read(self) -> list[Any]:
+        return self.find("elements", {}, "majority")
+
+    def counter_add(self, value: int) -> Any:
+        return self.database.counters.find_one_and_update({"_id": 0}, {"$inc": {"v": value}}, upsert=True,
+                                                          return_document=pymongo.ReturnDocument.AFTER)["v"]
+
+    def counter_read(self) -> Any:
+        return next(iter(self.find("counters", {"_id": 0}, "linearizable")), 0)
+
+    def unique_ids_generate(self) -> Any:
+        return self.counter_add(1)
+
+
+parser = new_parser(__doc__, 27017)
+parser.add_argument("--replica-set", help="its name")
+parser.add_argument("--write-concern", default="majority", help="majority, or a number of members")
+serve(MongoDb(parser.parse_args()))

@@ -1,0 +1,37 @@
+"""A client of MySQL and MariaDB."""
+# Names: mysql mariadb
+# Workloads: list-append register cas-register set counter unique-ids queue lock bank
+# Port: 3306
+# Needs: pymysql, Debian's python3-pymysql or conda-forge's pymysql
+
+from typing import Any
+
+import pymysql  # type: ignore
+
+from client_loop import new_parser, serve
+from sql_workloads import SqlClient, add_sql_options
+
+DEADLOCK = 1213
+
+
+class MySql(SqlClient):
+    text_type = "mediumtext collate ascii_bin"
+    now = "unix_timestamp(now(6))"
+    on_conflict = "on duplicate key update"
+
+    def open(self, server: str, isolation: str) -> Any:
+        options = self.options
+        connection = pymysql.connect(host=server, port=options.port, user=options.user, password=options.password)
+        if not self.has_tables:
+            connection.query(f"create database if not exists `{options.database}`")
+        connection.select_db(options.database)
+        connection.query(f"set session transaction isolation level {isolation}")
+        return connection
+
+    def is_rollback(self, error: Exception) -> bool:
+        return isinstance(error, pymysql.OperationalError) and error.args[0] == DEADLOCK
+
+
+parser = new_parser(__doc__, 3306)
+add_sql_options(parser, user="root", database="pawl")
+serve(MySql(parser.parse_args()))

@@ -1,0 +1,36 @@
+"""A client of PostgreSQL, and of servers that speak its protocol."""
+# Names: postgres
+# Workloads: list-append register cas-register set counter unique-ids queue lock bank
+# Port: 5432
+# Needs: psycopg2, Debian's python3-psycopg2 or conda-forge's psycopg2
+
+from typing import Any
+
+import psycopg2.extras  # type: ignore
+
+from client_loop import new_parser, serve
+from sql_workloads import SqlClient, add_sql_options
+
+# Otherwise the library waits in C, where the time limit cannot interrupt it.
+psycopg2.extensions.set_wait_callback(psycopg2.extras.wait_select)
+
+
+class Postgres(SqlClient):
+    text_type = "text"
+    now = "extract(epoch from clock_timestamp())"
+    on_conflict = "on conflict (k) do update set"
+
+    def open(self, server: str, isolation: str) -> Any:
+        options = self.options
+        connection = psycopg2.connect(host=server, port=options.port, user=options.user, password=options.password,
+                                      dbname=options.database)
+        connection.set_session(isolation_level=isolation)
+        return connection
+
+    def is_rollback(self, error: Exception) -> bool:
+        return getattr(error, "pgcode", None) in ("40001", "40P01")
+
+
+parser = new_parser(__doc__, 5432)
+add_sql_options(parser, user="pawl", database="postgres")
+serve(Postgres(parser.parse_args()))
