@@ -11,10 +11,12 @@ tests/real/cli/recipes_test.py runs the scripts of docs/recipes.md.
 
 import dataclasses
 import os
+import pathlib
 import platform
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 from manual import BIN, ROOT, blocks, prose, read, running_cluster
@@ -84,14 +86,16 @@ class Examples(unittest.TestCase):
 
     @unittest.skipUnless(platform.machine() == "x86_64", "external nodes need x86-64")
     def test_the_bugs_in_the_readme_are_found(self):
-        command, verdict = blocks(read(README), "text")[0].removeprefix("$ ").splitlines()[:2]
-        # The numbers depend on the programs' versions.
-        lost_write = re.sub(r"\d+", r"\\d+", re.escape(verdict.split(": ", 2)[2].rpartition(": ")[0]))
-        [in_prose] = re.findall(r"`(pawl-sim run [^`]+)`", prose(read(README)))
-        for command, finding in (command, lost_write), (in_prose, "stale read"):
-            # Shrinking is slow, and python3 may be a version manager's script.
-            command = command.replace("--minimize", "--no-evidence").replace("python3", f"{sys.executable} -S")
-            self.check(Example(command, output_pattern=f"(?s:.*VIOLATION .*{finding}.*)", exit_code=1), ROOT)
+        init, run = re.findall(r"(?m)^\$ (.*)", blocks(read(README), "text")[0])
+        with tempfile.TemporaryDirectory() as directory:
+            self.check(Example(init), pathlib.Path(directory))
+            # How the loss shows depends on the programs' versions.
+            self.check(Example(f"{run} --no-evidence", output_pattern="(?s:.*VIOLATION .*)", exit_code=1),
+                       pathlib.Path(directory))
+        [command] = re.findall(r"`(pawl-sim run [^`]+)`", prose(read(README)))
+        # Shrinking is slow, and python3 may be a version manager's script.
+        command = command.replace("--minimize", "--no-evidence").replace("python3", f"{sys.executable} -S")
+        self.check(Example(command, output_pattern="(?s:.*VIOLATION .*stale read.*)", exit_code=1), ROOT)
 
 
 if __name__ == "__main__":

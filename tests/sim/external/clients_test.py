@@ -75,7 +75,7 @@ class Quick(ClientsTest):
         self.sim("init store", command, says="ports: 8000\ndata files: /data/started\n")
         self.edit("store.textproto", '"python3 ', f'"{shlex.join(PYTHON)} ')
         self.sim("run store.textproto --nemesis reset --time-limit 1 --rerun-every 1", says=PASSES)
-        self.fails("store.textproto --runs 20 --time-limit 3", (), "not linearizable.* c[123] ")
+        self.fails("store.textproto --nemesis crash --runs 20 --time-limit 4", (), "not linearizable.* c[123] ")
         before = (self.directory / "store.textproto").read_text()
         self.sim("init store", command, 73, "store.textproto exists already")
         self.assertEqual(before, (self.directory / "store.textproto").read_text())
@@ -149,7 +149,8 @@ class Quick(ClientsTest):
     def test_postgresql_from_its_command(self):
         self.sim("init --client postgres", ["postgres", "-D", "db"], says="ports: 5432")
         self.edit("postgres.textproto", 'client: "postgres"', 'client: "postgres --isolation read-committed"')
-        self.fails("postgres.textproto --runs 5 --time-limit 2 --step-timeout 120", (), "not serializable")
+        self.fails("postgres.textproto --nemesis none --runs 5 --time-limit 2 --step-timeout 120", (),
+                   "not serializable")
 
 
 class Shipped(ClientsTest):

@@ -212,7 +212,8 @@ class Verdicts(ServerTest):
         settings = 'hosts: "app" after: "db" env: "NAME=I am $HOST"'
         blocks = server(f"sleep 1; {program('serve')}"), driver("import time; time.sleep(2)")
         self.replay(*blocks, block("server", service, settings), code=1, says="(?s)I am app.*crash .*app exited")
-        self.replay(*blocks, block("server", service, f"{settings} restart_ms: 300"), says="(?s)log: I am app.*log: I am")
+        self.replay(*blocks, block("server", service, f"{settings} restart_ms: 300"),
+                    says="(?s)log: I am app.*log: I am")
 
     def test_runs_that_differ_name_the_call(self):
         growing, done = self.directory / "growing", threading.Event()
