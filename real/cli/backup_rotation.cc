@@ -78,7 +78,7 @@ std::expected<void, Failure> delete_old_backups(const std::string& newest, std::
     else
       ++foreign_count;
   }
-  // A name that is later than the newest one came from a wrong clock, and must not hold a place for ever.
+  // A backup dated after the newest one came from a wrong clock, and must not be kept indefinitely.
   std::ranges::sort(own, {}, [&](const std::filesystem::path& path) {
     return std::pair(path.filename() < kept.filename(), path.filename());
   });

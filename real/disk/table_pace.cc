@@ -18,7 +18,7 @@
 namespace pawl::real {
 namespace {
 
-/// RocksDB's own limiter can leave a flush waiting for ever when a compaction ends beside it (its issue
+/// RocksDB's own limiter can block a flush indefinitely when a concurrent compaction ends (its issue
 /// 11742, fixed in 8.5). Here each request only sleeps until its own time, so no thread has to wake another.
 class TransferPace : public rocksdb::RateLimiter {
  public:
