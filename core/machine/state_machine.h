@@ -186,6 +186,8 @@ class StateMachine {
     std::optional<std::uint64_t> own_revision{};
     /// As store::Writer::number_floor, if it is not the current one.
     std::optional<std::uint64_t> number_floor{};
+    /// It is a part that has voted, so no limit of this entry may refuse it.
+    bool has_voted = false;
   };
 
   /// One group's part of a transaction across groups, while it is tried or applied.

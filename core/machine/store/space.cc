@@ -41,6 +41,10 @@ std::uint64_t key_memory(std::uint64_t key_bytes, std::uint64_t value_bytes, boo
   return kVersionBytes + key_bytes + value_bytes + (has_lifetime ? kLifetimeBytes + key_bytes : 0);
 }
 
+std::uint64_t deletion_memory(const Version& version) {
+  return kChangeBytes + memory_of(version) + key_memory(version.key.size(), 0, false);
+}
+
 std::deque<Change>::const_iterator Space::history_from(Position position) const {
   if (history_.empty() || history_.back().current->position < position) return history_.end();
   return std::ranges::partition_point(history_,

@@ -29,6 +29,8 @@ struct Change {
 
 /// What a key counts for in the quota and in the history.
 std::uint64_t key_memory(std::uint64_t key_bytes, std::uint64_t value_bytes, bool has_lifetime);
+/// What deleting a live version adds to the history.
+std::uint64_t deletion_memory(const Version& version);
 
 /// As SpaceHead::dropped_ordinal: the space has lost no change of its own, but starts at the group's floor.
 inline constexpr std::uint32_t kFloorOrdinal = UINT32_MAX;

@@ -27,6 +27,8 @@ struct Writer {
   std::uint64_t number_floor = 0;
   /// A transaction is rolled back if it exceeds its budget of work, so a step may stop halfway.
   bool is_in_transaction = false;
+  /// The size to which the entry trims the history. None if range deletions are not compared with it.
+  std::optional<std::uint64_t> history_limit{};
   /// Output: the caller must delete the sequence that the operation names.
   bool deletes_sequence = false;
 
@@ -40,5 +42,7 @@ struct Writer {
 
 Error response_too_large();
 Error too_many_deletions();
+/// For a range deletion with `within_history` that would have had this reply.
+Error history_exceeded(const DeleteRangeReply& reply);
 
 }  // namespace pawl::store
