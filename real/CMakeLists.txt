@@ -43,14 +43,16 @@ pawl_parses(pawl_real_wrong_port)
 pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net/queues.cc host/event_text.cc
              host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
              host/clock_watch.cc host/limit_usage.cc host/meter.cc host/orders.cc host/stand_in.cc host/node_status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc peers/rejections.cc
+             peers/host_resolver.cc peers/rival_text.cc
              healing/healer.cc healing/outvoted.cc healing/renewal.cc healing/restore_check.cc
              host/disk_quota.cc host/event_log.cc host/history_trimmer.cc host/large_replies.cc host/admission.cc host/readiness.cc host/client_requests.cc host/node_storage.cc host/peer_sender.cc
              host/activity.cc host/busy_signal.cc host/deletion_log.cc host/request_summary.cc host/request_tracer.cc base/memory_watch.cc
              LIBS pawl_real_wrong_port pawl_real_tls pawl_real_disk pawl_real_config pawl_identity pawl_recovery pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
+pawl_library(pawl_real_duration base/duration_text.cc LIBS pawl_base absl::time)
 pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc offline/directory_values.cc offline/migration.cc
              offline/offline.cc offline/recovery.cc offline/format1/database.cc offline/format1/replay.cc
              offline/format1/wal_check.cc offline/recovered_directory.cc offline/recovery_report.cc offline/restore.cc
-             LIBS pawl_real_backup pawl_real_host)
+             LIBS pawl_real_backup pawl_real_host pawl_real_duration)
 # What of the Redis edge is pure: parsing, and how answers look.
 pawl_library(pawl_real_resp_text redis/command_answers.cc redis/commands.cc redis/lease_command.cc redis/lock_command.cc
              redis/parser.cc redis/reply.cc redis/sequence_command.cc redis/shape.cc

@@ -92,7 +92,7 @@ std::expected<node::Options, Failure> DataDirectory::prepare(const std::vector<n
   if (folder_->has_older_rows())
     log_.info("upgrading the checkpoint format: this may take a while path={}", config_.data);
   if (auto current = store_->make_current(*folder_); !current) return std::unexpected(current.error());
-  node::Options options = node_options(identity::Membership(cluster_->known()), config_.numbers);
+  node::Options options = node_options(cluster_->membership(), config_.numbers);
   if (!folder_->is_in_memory()) {
     log_.write(LogLevel::Info,
                loaded_message(config_.data, boots, opened_ - began_, read_monotonic() - opened_));

@@ -38,29 +38,40 @@ std::optional<Address> place_of(const std::string& told, const std::string& host
 }
 
 Acquaintances::Acquaintances(Membership membership, wire::Greeting own, std::optional<std::uint64_t> groups)
-    : membership_(std::move(membership)), own_(std::move(own)), given_groups_(groups) {}
+    : membership_(std::move(membership)), own_(std::move(own)), given_groups_(groups) {
+  const KnownCluster& known = membership_.known();
+  if (membership_.is_held() || (!known.source.empty() && known.addresses.size() > 1))
+    listening_.begin(known.addresses.at(known.self.node));
+}
 
 std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::Greeting greeting,
                                                    const std::string& host) {
   const NodeId self = membership_.known().self.node;
+  std::optional<Address> place = place_of(greeting.peer_address, host);
+  if (membership_.is_held() && is_former_peer(greeting, place)) {
+    PAWL_SOMETIMES("identity.former-peer-holds-the-bootstrap");
+    listening_.note_call(greeting, place);
+    if (membership_.known().addresses.size() == 1) is_taken_for_member_ = true;
+    if (!is_member(greeting.birth.from.node)) return std::unexpected(Rebuff::FormerPeer);
+  }
   if (membership_.is_foreign(greeting.birth.record)) {
+    const bool is_stray_restore =
+        !greeting.source.empty() && greeting.members && has_one_voter(greeting.members->members);
     // Its nodes have the same numbers as ours, and clients would get the same numbers from both.
-    if (membership_.is_alone() && greeting.receiver == self) is_taken_for_member_ = true;
-    const auto place = place_of(greeting.peer_address, host);
+    if (membership_.is_alone() && greeting.receiver == self && !is_stray_restore) is_taken_for_member_ = true;
     if (is_taken_for_member_ || !place || speakers_.contains(connection) ||
-        cluster_name(greeting.birth.record) != membership_.known().source)
+        membership_.known().source.empty())
       return std::unexpected(Rebuff::OtherCluster);
-    source_.greeted(connection, greeting, *place);
+    other_clusters_.greeted(connection, greeting, *place, host);
     listen_anew();
     return {};
   }
-  if (source_.has(connection)) return std::unexpected(Rebuff::OtherCluster);
+  if (other_clusters_.has(connection)) return std::unexpected(Rebuff::OtherCluster);
   if (membership_.is_kin(greeting.birth.record) && greeting.groups != membership_.known().groups)
     return std::unexpected(Rebuff::OtherGroups);
   PAWL_SOMETIMES("identity.old-version-is-refused", !is_compatible(greeting.levels));
   if (!is_compatible(greeting.levels)) return std::unexpected(Rebuff::OtherLevel);
   put_in_its_place(greeting, host);
-  std::optional<Address> place = place_of(greeting.peer_address, host);
   Speaker speaker{std::move(greeting), std::move(place)};
   const wire::Greeting& said = speaker.greeting;
   if (speaker.node() == self || overtaken_.contains(said.life)) return std::unexpected(Rebuff::NoMember);
@@ -74,6 +85,17 @@ std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::
   listen_anew();
   adopt_levels();
   return {};
+}
+
+/// An initial member at its own address is no such caller: this node learns from it which cluster to join.
+bool Acquaintances::is_former_peer(const wire::Greeting& greeting,
+                                   const std::optional<Address>& place) const {
+  const KnownCluster& known = membership_.known();
+  const birth::Record& record = greeting.birth.record;
+  const auto listed = known.addresses.find(greeting.birth.from.node);
+  return greeting.was_member && has_begun(record) && greeting.receiver == known.self.node &&
+         std::ranges::count(record.members, known.self) == 0 &&
+         (listed == known.addresses.end() || listed->second != place);
 }
 
 /// Whether who is no member is answered.
@@ -90,6 +112,7 @@ bool Acquaintances::may_call(const Speaker& speaker) const {
 /// one that has ended, and no order of their greetings is better than another.
 void Acquaintances::listen_anew() {
   const bool was_bootstrapping = !membership_.has_begun();
+  const bool was_held = membership_.is_held();
   voices_.clear();
   for (const auto& [connection, speaker] : speakers_) {
     if (!is_compatible(speaker.greeting.levels)) continue;
@@ -106,6 +129,7 @@ void Acquaintances::listen_anew() {
     membership_.hear(greeting.birth, greeting.groups);
   }
   if (was_bootstrapping) choose_initial_level();
+  if (was_held && !membership_.is_held()) listening_.end();
   newcomers_.clear();
   for (const auto& [node, voice] : voices_) {
     const wire::Greeting& greeting = greetings_.at(node);
@@ -118,8 +142,56 @@ void Acquaintances::listen_anew() {
   }
   std::erase_if(greetings_,
                 [&](const auto& it) { return !is_member(it.first) && !voices_.contains(it.first); });
-  yields_ = !membership_.known().source.empty() && source_.hold_a_quorum(vacant_addresses());
-  PAWL_SOMETIMES("identity.restored-cluster-yields", yields_);
+  compare_with_rivals();
+}
+
+/// A node that yields gets no entries, so its own log may be behind what the other members say.
+ClusterRank Acquaintances::own_rank() const {
+  raft::MembersSince newest = membership_.told_to_others();
+  for (const auto& [node, voice] : voices_) {
+    const wire::Greeting& greeting = speakers_.at(voice).greeting;
+    if (membership_.is_kin(greeting.birth.record) && greeting.members &&
+        greeting.members->since > newest.since)
+      newest = *greeting.members;
+  }
+  return {.name = cluster_name(membership_.known().record),
+          .source = membership_.known().source,
+          .votes_alone = has_one_voter(newest.members),
+          .version = own_.levels.supported};
+}
+
+void Acquaintances::compare_with_rivals() {
+  preferred_.reset();
+  if (membership_.known().source.empty()) return;
+  const auto has_refused = [&](const auto& it) { return refusing_.contains(it.first); };
+  if (listening_.period() && std::ranges::all_of(vacant_addresses(), has_refused)) listening_.end();
+  for (Rival& rival : rivals())
+    if (!preferred_ && rival.has_quorum && yields_to(own_rank(), rival.rank)) preferred_ = std::move(rival);
+  PAWL_SOMETIMES("identity.restored-cluster-yields", yields());
+}
+
+void Acquaintances::end_listening() {
+  listening_.end();
+  if (!membership_.is_held()) return;
+  membership_.allow_bootstrap();
+  choose_initial_level();
+  listen_anew();
+  adopt_levels();
+}
+
+void Acquaintances::refused_at(NodeId member) {
+  if (!listening_.period() || !is_member(member)) return;
+  refusing_.insert(member);
+  compare_with_rivals();
+}
+
+void Acquaintances::resolved(const std::string& host, std::set<std::string> numbers) {
+  other_clusters_.resolved(host, std::move(numbers));
+  compare_with_rivals();
+}
+
+bool Acquaintances::delays_serving() const {
+  return listening_.period() && (!membership_.is_held() || membership_.known().addresses.size() == 1);
 }
 
 /// A node that only claims the address of a member which is connected is elsewhere.
@@ -137,7 +209,7 @@ bool Acquaintances::is_newcomer(const wire::Greeting& greeting) const {
 }
 
 std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, const node::FromPeer& said) {
-  if (yields_ || source_.has(connection)) return std::nullopt;
+  if (yields() || delays_serving() || other_clusters_.has(connection)) return std::nullopt;
   const Speaker& speaker = speakers_.at(connection);
   const wire::Greeting& greeting = speaker.greeting;
   if (!is_compatible(greeting.levels)) return std::nullopt;
@@ -160,7 +232,7 @@ std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, c
 }
 
 void Acquaintances::ended(Connection connection) {
-  if (speakers_.erase(connection) == 0 && !source_.ended(connection)) return;
+  if (speakers_.erase(connection) == 0 && !other_clusters_.ended(connection)) return;
   listen_anew();
   adopt_levels();
 }
@@ -172,6 +244,9 @@ void Acquaintances::follow(const raft::Configuration& newest, const raft::Member
     const wire::Greeting* greeting = greeting_of(node_of(folder));
     return greeting == nullptr || !keeps_up(*greeting, membership_);
   });
+  // With a second voter, the node cannot serve before it has heard its own cluster.
+  if (!has_one_voter(settled.members)) listening_.end();
+  compare_with_rivals();
 }
 
 std::optional<Refusal> Acquaintances::refusal() const {

@@ -15,6 +15,7 @@
 //   links()
 //      and to the doors of known().join
 //   4. run a node, from the moment at which membership().has_begun()
+//   5. time the period of listening(), if that is a new one, and resolve hosts_to_resolve()
 
 #include <cstdint>
 #include <expected>
@@ -25,8 +26,9 @@
 #include <vector>
 
 #include "core/identity/command_line.h"
+#include "core/identity/listening.h"
 #include "core/identity/membership.h"
-#include "core/identity/source_nodes.h"
+#include "core/identity/other_clusters.h"
 #include "core/node/effects.h"
 #include "core/raft/raft.h"
 #include "core/wire/frame.h"
@@ -39,6 +41,7 @@ enum class Rebuff : std::uint8_t {
   OtherGroups,  ///< of this cluster, and takes it for one of another number of groups
   NoMember,     ///< and does not ask to become one; or it was overtaken
   OtherLevel,   ///< one of the two does not support the feature level that the other requires
+  FormerPeer,   ///< its cluster counts this node as a member, but this node's data directory is empty
 };
 
 /// A member that prevents finalizing an upgrade: it runs an older version, or is not connected.
@@ -82,6 +85,12 @@ class Acquaintances {
   /// As Membership::follow.
   void follow(const raft::Configuration& newest, const raft::MembersSince& settled);
   void tell_of(const wire::Health& health) { own_.health = health; }
+  /// The period of listening() is over.
+  void end_listening();
+  /// The member's address refuses connections, so no other cluster has a node there.
+  void refused_at(NodeId member);
+  /// As OtherClusters::resolved.
+  void resolved(const std::string& host, std::set<std::string> numbers);
 
   // -- feature levels (finalization.cc) --
 
@@ -98,12 +107,20 @@ class Acquaintances {
 
   const Membership& membership() const { return membership_; }
   std::optional<Refusal> refusal() const;
-  /// Nodes of the cluster from which this one was restored that are at the addresses of its members. Their
-  /// connections stay open, but nothing that they say counts.
-  std::vector<NodeId> source_nodes() const { return source_.nodes_at(vacant_addresses()); }
-  bool is_from_source(Connection connection) const { return source_.has(connection); }
-  /// They can serve. Meanwhile this node hears no peer, and its host refuses all requests.
-  bool yields() const { return yields_; }
+  const Listening& listening() const { return listening_; }
+  /// The node listens before it serves by its own vote. Its host keeps clients waiting meanwhile.
+  bool delays_serving() const;
+  /// Other clusters with nodes at the addresses of this restored node's members. Their connections stay open,
+  /// but nothing that they say counts.
+  std::vector<Rival> rivals() const { return other_clusters_.rivals_at(vacant_addresses()); }
+  bool is_from_other_cluster(Connection connection) const { return other_clusters_.has(connection); }
+  std::set<std::string> hosts_to_resolve() const {
+    return other_clusters_.hosts_to_resolve(vacant_addresses());
+  }
+  /// The one that serves in this cluster's place. Meanwhile this node hears no peer, and its host refuses all
+  /// requests.
+  const std::optional<Rival>& preferred_rival() const { return preferred_; }
+  bool yields() const { return preferred_.has_value(); }
   /// All other members, and all who call and are answered.
   AddressBook links() const;
   /// `node` is kNobody at a door.
@@ -129,7 +146,10 @@ class Acquaintances {
   bool may_call(const Speaker& speaker) const;
   bool has_moved(NodeId member) const;
   bool is_newcomer(const wire::Greeting& greeting) const;
+  bool is_former_peer(const wire::Greeting& greeting, const std::optional<Address>& place) const;
   void listen_anew();
+  ClusterRank own_rank() const;
+  void compare_with_rivals();
   /// Of the members that are not connected.
   AddressBook vacant_addresses() const;
   wire::Levels own_levels() const;
@@ -144,8 +164,10 @@ class Acquaintances {
   std::optional<std::uint64_t> given_groups_;
   FeatureLevel bootstrap_level_ = kBaseLevel;
   bool is_taken_for_member_ = false;
-  SourceNodes source_;
-  bool yields_ = false;
+  Listening listening_;
+  std::set<NodeId> refusing_;
+  OtherClusters other_clusters_;
+  std::optional<Rival> preferred_;
   std::map<Connection, Speaker> speakers_;
   /// Of each node that is connected, the one that is taken for it.
   std::map<NodeId, Connection> voices_;

@@ -38,8 +38,10 @@ bool is_cluster_name(std::string_view text) {
   return text.size() == 32 && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-Membership::Membership(KnownCluster known)
-    : known_(std::move(known)), birth_(known_.self, nodes_in(known_.addresses), known_.record) {
+Membership::Membership(KnownCluster known, Bootstrap bootstrap)
+    : known_(std::move(known)),
+      bootstrap_(bootstrap),
+      birth_(known_.self, nodes_in(known_.addresses), known_.record) {
   settle();
 }
 
@@ -105,11 +107,23 @@ void Membership::settle() {
   // A new folder that looks for a cluster founds none.
   while (!is_joining()) {
     auto next = birth_.next();
-    if (!next) break;
+    if (!next || (is_held() && !(is_settled(*next) && has_heard_of_a_cluster()))) break;
     birth_.adopt(*std::move(next));
     known_.record = birth_.record();
     learn_groups();
   }
+}
+
+void Membership::allow_bootstrap() {
+  bootstrap_ = Bootstrap::Allowed;
+  settle();
+}
+
+bool Membership::has_heard_of_a_cluster() const {
+  return std::ranges::any_of(known_.addresses, [&](const auto& it) {
+    const birth::Word* word = birth_.heard_from(it.first);
+    return word != nullptr && is_settled(word->record);
+  });
 }
 
 /// A folder that is told of a birth has as many as those who tell it.

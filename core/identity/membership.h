@@ -21,10 +21,13 @@ namespace pawl::identity {
 std::string cluster_name(const birth::Record& record);
 bool is_cluster_name(std::string_view text);
 
+/// A node whose bootstrap is held starts no new cluster, but still joins one that others have started.
+enum class Bootstrap : std::uint8_t { Allowed, Held };
+
 class Membership {
  public:
-  /// Who is alone is born at once.
-  explicit Membership(KnownCluster known);
+  /// Who is alone is born at once, unless the bootstrap is held.
+  explicit Membership(KnownCluster known, Bootstrap bootstrap = Bootstrap::Allowed);
 
   const KnownCluster& known() const { return known_; }
   const birth::Birth& birth() const { return birth_; }
@@ -36,6 +39,10 @@ class Membership {
   bool is_guest() const { return known_.record.stage == birth::Stage::Guest; }
   /// Whether this new folder still looks for a cluster.
   bool is_joining() const { return !known_.join.empty(); }
+  /// Whether the node would start a new cluster, and may not yet.
+  bool is_held() const {
+    return bootstrap_ == Bootstrap::Held && !is_joining() && !is_settled(known_.record);
+  }
   /// Whether others have begun a cluster, and this folder cannot follow them: it may be a copy from the time
   /// of the birth, and another folder of that time may be lost.
   bool is_left_behind() const;
@@ -66,16 +73,19 @@ class Membership {
   void follow(const raft::Configuration& newest, raft::MembersSince settled);
   /// Another node of the cluster says who belongs to it for certain.
   void hear_members(const raft::MembersSince& told);
+  void allow_bootstrap();
   void set_source(std::string name) { known_.source = std::move(name); }
   void raise_level(FeatureLevel level) { known_.level = std::max(known_.level, level); }
 
  private:
   void settle();
+  bool has_heard_of_a_cluster() const;
   void learn_groups();
   std::optional<AddressBook> addresses_with_self(const raft::MembersSince& told) const;
   void look_for_self(const raft::MembersSince& settled);
 
   KnownCluster known_;
+  Bootstrap bootstrap_;
   birth::Birth birth_;
   raft::MembersSince settled_;
   /// With the last word of each that the birth has heard.

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
+#include "core/machine/commit/operations.h"
 #include "core/machine/locks/lock_table.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/version.h"
@@ -26,6 +27,10 @@ std::uint64_t highest_counter(const std::vector<machine::Row>& rows) {
   return highest;
 }
 
+std::uint64_t microseconds_at(WallTime time) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(time), 0));
+}
+
 /// As etcd::lease_lock() names them.
 bool is_etcd_lease(std::string_view lock) {
   constexpr std::string_view kPrefix = "etcd/";
@@ -39,7 +44,7 @@ bool never_repeats(const machine::Sequence& sequence) {
 
 }  // namespace
 
-Result<std::uint64_t> choose_counter_base(std::span<const GroupState> states, WallTime now,
+Result<std::uint64_t> choose_counter_base(std::span<const GroupState> states, const DataAge& age,
                                           std::optional<std::uint64_t> epoch) {
   std::uint64_t highest = 0;
   WallTime newest;
@@ -50,18 +55,34 @@ Result<std::uint64_t> choose_counter_base(std::span<const GroupState> states, Wa
       if (const auto* head = std::get_if<machine::MachineHead>(&row))
         newest = std::max(newest, head->last_written());
   }
-  if (newest.ns > now.ns + seconds(60).ns && !epoch) {
+  if (newest.ns > age.now.ns + seconds(60).ns && !epoch) {
     return std::unexpected(
         "this machine's clock is behind the last write in the data directories; set the "
         "clock, or give --epoch if the cluster's clocks were wrong");
   }
-  now = std::max(now, newest);
-  const auto by_clock = static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(now), 0));
+  const std::uint64_t by_clock = std::max(microseconds_at(age.now), age.upper_bound(microseconds_at(newest)));
   const std::uint64_t wanted = epoch ? *epoch << kEpochShift : by_clock;
-  if (wanted > highest) return std::max(wanted, by_clock);
+  // An epoch above the data leaves more room than lost writes can have used.
+  if (wanted > highest) return std::max({wanted, by_clock, epoch ? 0 : age.upper_bound(highest)});
   return std::unexpected("fencing tokens have already reached epoch " +
                          std::to_string(highest >> kEpochShift) +
                          "; give an --epoch above it and above that of every earlier recovery");
+}
+
+std::uint64_t revision_bound(std::span<const GroupState> states, const DataAge& age) {
+  std::uint64_t highest = 0;
+  for (const GroupState& state : states) {
+    for (const machine::Row& row : state.rows) {
+      // The next timestamp is at least the calendar's, even if no key was written while that went ahead.
+      if (const auto* head = std::get_if<machine::MachineHead>(&row))
+        highest = std::max(highest, microseconds_at(head->calendar));
+      const auto* stored = std::get_if<machine::StoreRow>(&row);
+      if (stored == nullptr || !stored->record) continue;
+      if (const auto* head = std::get_if<commit::StoreHead>(&stored->record->value))
+        highest = std::max(highest, head->clock);
+    }
+  }
+  return age.upper_bound(highest);
 }
 
 void raise_counters(std::vector<machine::Row>& rows, std::uint64_t base) {

@@ -11,6 +11,7 @@
 
 #include "core/base/time.h"
 #include "core/machine/row.h"
+#include "core/recovery/data_age.h"
 #include "core/recovery/group_state.h"
 
 namespace pawl::recovery {
@@ -21,8 +22,11 @@ inline constexpr std::uint64_t kEpochMax = 32'766;
 /// Where revisions and tokens continue: at the time in microseconds, so that a second recovery from the same
 /// backup starts above the first, and at least at `epoch` * 2^48. Error: the data has reached
 /// `epoch`, or is ahead of the clock and no epoch is given.
-Result<std::uint64_t> choose_counter_base(std::span<const GroupState> states, WallTime now,
+Result<std::uint64_t> choose_counter_base(std::span<const GroupState> states, const DataAge& age,
                                           std::optional<std::uint64_t> epoch);
+
+/// What the revisions of keys can have reached in lost writes, if they were ahead of the clock.
+std::uint64_t revision_bound(std::span<const GroupState> states, const DataAge& age);
 
 /// Every later revision, incarnation and token is above `base` and above every token in `rows`. Suspended
 /// sequences keep `base` as their revision.

@@ -15,9 +15,22 @@
 namespace pawl::recovery {
 namespace {
 
-/// 0 if no lock was in use.
-std::uint64_t longest_lease_ms(std::span<const GroupState> states) {
-  Duration longest;
+/// How much longer an earlier restore suspends locks.
+Duration remaining_lock_suspension(const GroupState& first_group) {
+  Duration left;
+  // Versions come in the order of their revisions, and a deletion has no lifetime.
+  for (const machine::Row& row : first_group.rows) {
+    const auto* it = std::get_if<machine::StoreRow>(&row);
+    if (it != nullptr && it->version && it->space == kSuspensionSpace && it->version->key == kLockGrants)
+      left = it->version->lifetime ? it->version->lifetime->expires - first_group.time : Duration{};
+  }
+  return left;
+}
+
+/// Lost writes may have granted locks that the data does not know.
+std::uint64_t lock_suspension_ms(std::span<const GroupState> states, const RebuildOptions& options) {
+  Duration longest = machine::with_drift(options.longest_lease);
+  longest = std::max(longest, remaining_lock_suspension(states.front()));
   for (const GroupState& state : states)
     for (const auto& [lock, reservation] : reservations_of(state)) longest = std::max(longest, reservation);
   return static_cast<std::uint64_t>((longest.ns + milliseconds(1).ns - 1) / milliseconds(1).ns);
@@ -69,14 +82,16 @@ Result<> record_mark(Recovered& recovered, const SequenceSuspension& suspension,
 Result<> prevent_repeats(Recovered& recovered, bool is_one_instant, const RebuildOptions& options,
                          ValueStore& values) {
   if (recovered.stale.empty() && !recovered.has_copies && !options.epoch) return {};
-  const auto base = choose_counter_base(recovered.states, options.now, options.epoch);
+  const DataAge age =
+      age_of(recovered.states, options.now, options.taken_at, is_one_instant, recovered.has_copies);
+  const auto base = choose_counter_base(recovered.states, age, options.epoch);
   if (!base) return std::unexpected(base.error());
   recovered.counter_base = *base;
   const SequenceSuspension suspension{find_mark(recovered.states.front()), *base, options.skip};
   if (recovered.level >= kStoreLevel) {
     if (auto recorded = record_mark(recovered, suspension, values); !recorded) return recorded;
     if (!is_one_instant) reconcile_ranges(recovered.states);
-    restart_history(recovered.states, *base);
+    restart_history(recovered.states, std::max(*base, revision_bound(recovered.states, age)));
   }
   for (std::size_t id = 0; id < recovered.states.size(); ++id) {
     GroupState& state = recovered.states[id];
@@ -159,7 +174,7 @@ Result<Recovered> restore(std::vector<GroupState> states, FeatureLevel level, co
   recovered.states = std::move(states);
   recovered.level = level;
   for (std::size_t group = 0; group < recovered.states.size(); ++group) recovered.stale.insert(group);
-  recovered.lease_ms = longest_lease_ms(recovered.states);
+  recovered.lease_ms = lock_suspension_ms(recovered.states, options);
   auto holds = settle_holds(recovered.states, {}, values);
   if (!holds) return std::unexpected(holds.error());
   recovered.holds = *std::move(holds);
@@ -189,7 +204,7 @@ Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions&
     if (const auto added = add_next_group(recovered, survivors, is_stale, values); !added)
       return std::unexpected(added.error());
   survivors.clear();
-  recovered.lease_ms = longest_lease_ms(recovered.states);
+  recovered.lease_ms = lock_suspension_ms(recovered.states, options);
   auto holds = settle_holds(recovered.states, recovered.stale, values);
   if (!holds) return std::unexpected(holds.error());
   recovered.holds = *std::move(holds);

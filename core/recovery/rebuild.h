@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/limits.h"
 #include "core/recovery/recovered_store.h"
 #include "core/recovery/survivor.h"
 
@@ -25,6 +26,10 @@ struct RebuildOptions {
   /// As in lost_writes.h.
   std::optional<std::uint64_t> skip{};
   std::optional<std::uint64_t> epoch{};
+  /// When the data was last current: the start of a backup, or the last write to a directory.
+  std::optional<WallTime> taken_at{};
+  /// The longest lease that a lost write may have granted.
+  Duration longest_lease = kLeaseMax;
 };
 
 /// The state of every group, and what is known about its completeness.

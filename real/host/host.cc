@@ -103,9 +103,10 @@ bool Host::turn() {
   if (auto target = retire_until_ ? std::nullopt : mail_->continue_finalization())
     inputs_.emplace_back(node::ChangeMembers{*std::move(target)});
   level_gate_.update(node_, retire_until_ ? kNever : now.monotonic);
-  if (can_serve_ && !(is_alone() && (node_.count_led() < group_count() || level_gate_.is_closed())))
+  if (can_serve_ && !mail_->delays_serving() &&
+      !(is_alone() && (node_.count_led() < group_count() || level_gate_.is_closed())))
     std::exchange(can_serve_, nullptr)();
-  if (!mail_->yield_reason().empty())
+  if (!mail_->yield_reason().empty() || mail_->delays_serving())
     meter_.set_caught_up(false);
   else if (!level_gate_.is_closed())
     readiness_.update(node_, meter_, now.monotonic, log_);

@@ -35,6 +35,8 @@ class Mail {
   virtual Lineage lineage() const = 0;
   /// Why this restored node must refuse all requests (Acquaintances::yields); empty if it may serve.
   virtual const std::string& yield_reason() const = 0;
+  /// As Acquaintances::delays_serving.
+  virtual bool delays_serving() const = 0;
   virtual std::uint64_t refused_count() const = 0;
   virtual std::vector<RejectedPeer> rejected_peers() const = 0;
   /// See core/identity/finalization.cc. Returns why finalization cannot begin.

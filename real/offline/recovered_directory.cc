@@ -98,6 +98,7 @@ std::expected<void, Failure> fill_directory(Recovered& recovered, const std::str
   alone.id = identity.node;
   alone.cluster = identity.cluster;
   alone.peer = members.at(identity.node);
+  alone.forces_bootstrap = true;
   alone.groups = recovered.states.size();
   alone.numbers.bootstrap_level = recovered.level;
   auto founded = KeptCluster::open(*folder, alone);

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -12,6 +14,7 @@
 #include "core/base/plural.h"
 #include "core/recovery/lost_writes.h"
 #include "real/base/clock.h"
+#include "real/base/duration_text.h"
 #include "real/disk/members_file.h"
 #include "real/offline/directory_values.h"
 #include "real/offline/folder_view.h"
@@ -24,12 +27,15 @@ namespace {
 
 constexpr std::string_view kHowTo =
     "usage: pawld recover --into NEW-DIR [--members LIST] [--stale] [--skip COUNT] [--epoch N] [--storage S] "
-    "DIR..., where each DIR is a surviving data directory of the old cluster\n"
+    "[--longest-lease D] DIR..., where each DIR is a surviving data directory of the old cluster\n"
     "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [one surviving node alone]\n"
     "  --stale       the directories are backups, which may lack writes even if they cover a majority\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
     "  --storage S   back end of NEW-DIR: rocksdb or sqlite [that of the most up-to-date DIR]\n"
+    "  --longest-lease D  suspend locks for this long, such as 10m, because lost grants may still run [24h]\n"
     "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]";
+
+constexpr Duration kLongestLeaseMax = seconds(365L * 24 * 3600);
 
 struct Source {
   std::string path;
@@ -70,6 +76,22 @@ std::optional<Failure> find_stranger(const std::vector<Source>& sources) {
                                             "one cluster only; nothing was created",
                                             one.path, other.path)};
   return std::nullopt;
+}
+
+/// By the journals' files. A time in the future comes from a wrong clock, and does not count.
+std::optional<WallTime> last_write_in(const std::vector<Source>& sources) {
+  const WallTime now = read_wall();
+  std::optional<WallTime> last;
+  for (const Source& source : sources) {
+    std::error_code ignored;
+    for (const auto& file : std::filesystem::directory_iterator(source.path + "/log", ignored)) {
+      struct stat status{};
+      if (::stat(file.path().c_str(), &status) != 0) continue;
+      const WallTime written = WallTime{status.st_mtim.tv_nsec} + seconds(status.st_mtim.tv_sec);
+      if (written <= now && last < written) last = written;
+    }
+  }
+  return last;
 }
 
 /// Moves the groups out of the sources.
@@ -160,6 +182,10 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       recovery.members.insert(members->begin(), members->end());
     } else if (word == "--stale") {
       recovery.is_stale = true;
+    } else if (word == "--longest-lease") {
+      recovery.longest_lease = parse_duration(++i < words.size() ? words[i] : "");
+      if (!recovery.longest_lease || *recovery.longest_lease > kLongestLeaseMax)
+        return wrong("--longest-lease requires a duration with a unit, such as 10m, of at most 365d");
     } else if (word == "--skip" || word == "--epoch") {
       const auto count = parse_count(++i < words.size() ? words[i] : "");
       if (!count) return wrong(fmt::format("{} requires a whole number", word));
@@ -178,8 +204,13 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
   return recovery;
 }
 
-recovery::RebuildOptions rebuild_options(const Recovery& recovery) {
-  return {.now = read_wall(), .is_stale = recovery.is_stale, .skip = recovery.skip, .epoch = recovery.epoch};
+recovery::RebuildOptions rebuild_options(const Recovery& recovery, std::optional<WallTime> taken_at) {
+  return {.now = read_wall(),
+          .is_stale = recovery.is_stale,
+          .skip = recovery.skip,
+          .epoch = recovery.epoch,
+          .taken_at = taken_at,
+          .longest_lease = recovery.longest_lease.value_or(kLeaseMax)};
 }
 
 std::expected<Recovered, Failure> check_rebuilt(recovery::Result<Recovered> rebuilt,
@@ -195,8 +226,9 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
   if (!sources) return std::unexpected(sources.error());
   if (const auto stranger = find_stranger(sources->sound)) return std::unexpected(*stranger);
   DirectoryValues values(DirectoryValues::directory_near(recovery.into));
-  auto rebuilt = check_rebuilt(
-      recovery::recover(take_survivors(sources->sound, values), rebuild_options(recovery), values), values);
+  const recovery::RebuildOptions options = rebuild_options(recovery, last_write_in(sources->sound));
+  auto rebuilt =
+      check_rebuilt(recovery::recover(take_survivors(sources->sound, values), options, values), values);
   if (!rebuilt) return std::unexpected(rebuilt.error());
   Recovered& recovered = *rebuilt;
   const Source& best = sources->sound[recovered.best_survivor];

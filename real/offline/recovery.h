@@ -28,6 +28,7 @@ struct Recovery {
   /// As in core/recovery/lost_writes.h.
   std::optional<std::uint64_t> skip;
   std::optional<std::uint64_t> epoch;
+  std::optional<Duration> longest_lease;
   /// The back end of the new directory.
   std::optional<StorageKind> storage;
   /// The members of the new cluster; empty for a single node.
@@ -61,7 +62,7 @@ inline constexpr const char* kLastKnownFile = "recovered-sequences";
 
 using recovery::Recovered;
 
-recovery::RebuildOptions rebuild_options(const Recovery& recovery);
+recovery::RebuildOptions rebuild_options(const Recovery& recovery, std::optional<WallTime> taken_at);
 /// The failure of `values` if it has one, because that is the cause of any other.
 std::expected<Recovered, Failure> check_rebuilt(recovery::Result<Recovered> rebuilt,
                                                 const backup::ValueSpill& values);

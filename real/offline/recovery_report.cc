@@ -29,6 +29,12 @@ constexpr std::string_view kWithoutSuspensions =
     "Known locks are blocked for one lease, and their holders are fenced. Other locks may still be in use: "
     "keep clients away until your longest lease has passed since the old cluster stopped.\n";
 
+std::string rounded_text(std::uint64_t ms) {
+  constexpr std::uint64_t kMinute = 60'000;
+  if (ms >= 120 * kMinute) return fmt::format("about {} hours", ms / (60 * kMinute));
+  return ms >= 2 * kMinute ? fmt::format("about {} minutes", ms / kMinute) : "under 2 minutes";
+}
+
 std::string suspensions_text(const Recovered& recovered, std::string_view source) {
   return fmt::format(
       "Keys, including counters in keys, and cycling sequences have their old values.\n"
@@ -38,10 +44,12 @@ std::string suspensions_text(const Recovered& recovered, std::string_view source
       "Any sequential keys and streams are SUSPENDED, because they would reissue the numbers and offsets of "
       "lost writes. Advance each prefix with --min-number, restart the consumers, then run: pawl resume "
       "sequential-keys streams\n"
-      "Lock holders are fenced, and no lock is granted for {1} ms, the longest lease in {0}. If clients use "
-      "longer leases, keep them away until those have ended. etcd leases are revoked, and count as locks. "
+      "Lock holders are fenced, and no lock is granted for {1} ms ({2}), because lost writes may have "
+      "granted "
+      "locks. That covers --longest-lease and every lease in {0}. etcd leases are revoked, and count as "
+      "locks. "
       "Once all old holders have stopped, you can run: pawl resume locks\n",
-      source, recovered.lease_ms);
+      source, recovered.lease_ms, rounded_text(recovered.lease_ms));
 }
 
 std::string counters_text(std::uint64_t base, FeatureLevel level) {

@@ -17,17 +17,23 @@ namespace {
 
 constexpr RecoverySyntax kRestoreSyntax{
     .usage =
-        "usage: pawld restore --into NEW-DIR [--members LIST] [--skip COUNT] [--epoch N] [--storage S] FILE, "
-        "or pawld restore "
-        "--check FILE, "
+        "usage: pawld restore --into NEW-DIR [--members LIST] [--skip COUNT] [--epoch N] [--storage S] "
+        "[--longest-lease D] FILE, or pawld restore --check FILE, "
         "where FILE is from `pawl backup`, or - for standard input\n"
         "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [node 1 alone]\n"
         "  --check       load the backup and compare its state hashes, but write nothing\n"
         "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
         "  --storage S   back end of NEW-DIR: rocksdb or sqlite [rocksdb]\n"
+        "  --longest-lease D  suspend locks for this long, such as 10m, because lost grants may still run "
+        "[24h]\n"
         "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]",
     .no_source = "no backup file given",
     .is_restore = true};
+
+std::optional<WallTime> start_of(const v1::BackupHeader& header) {
+  if (header.time() <= 0 || header.time() > INT64_MAX / seconds(1).ns) return std::nullopt;
+  return WallTime{} + seconds(header.time());
+}
 
 std::string describe_backup(const backup::Replayed& replayed) {
   return fmt::format("{} and {} in {}, as of {}", quantity(replayed.sequences, "sequence"),
@@ -60,7 +66,7 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
 
   progress.enter("raising tokens and suspending sequences");
   auto recovered = check_rebuilt(recovery::restore(std::move(replayed->states), header.feature_level(),
-                                                   rebuild_options(*recovery), spill),
+                                                   rebuild_options(*recovery, start_of(header)), spill),
                                  spill);
   if (!recovered) return std::unexpected(recovered.error());
 

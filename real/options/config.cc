@@ -210,6 +210,8 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
     return std::unexpected(
         fmt::format("--groups: must be at least 1 and at most {}, got {}", kGroupsMax, *config.groups));
   config.forces_addresses = given.force_addresses();
+  // No cluster counts a node whose port is chosen at its start.
+  config.forces_bootstrap = given.force_bootstrap() || config.peer.port == 0;
   config.may_begin_alone = given.alone() || (!given.has_id() && is_loopback(config.peer));
 
   auto grpc = parse_edge("grpc", given.has_grpc() ? given.grpc() : kDefaultGrpcAddress);

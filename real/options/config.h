@@ -68,6 +68,8 @@ struct Config {
   /// among members, or an address for them: that is how a wiped node looks whose later starts needed no more.
   bool may_begin_alone = true;
   bool forces_addresses = false;
+  /// A new cluster starts without listening for an earlier one (core/identity/listening.h).
+  bool forces_bootstrap = false;
   /// How many a new cluster is to have, if it was said.
   std::optional<std::uint64_t> groups;
   Readmit readmit = Readmit::Auto;

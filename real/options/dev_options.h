@@ -18,6 +18,7 @@ inline std::expected<ConfigFile, std::string> with_dev_defaults(const ConfigFile
   ConfigFile file;
   file.set_storage("memory");
   file.set_alone(true);
+  file.set_force_bootstrap(true);
   file.set_log("warn");
   for (std::string* address : {file.mutable_peer(), file.mutable_grpc(), file.mutable_resp(),
                                file.mutable_rest(), file.mutable_etcd(), file.mutable_http()})

@@ -66,6 +66,9 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   app.add_flag_callback(
       "--alone", [&to] { to.set_alone(true); },
       "bootstrap a single-node cluster in an empty data directory, even with --id or --peer");
+  app.add_flag_callback(
+      "--force-bootstrap", [&to] { to.set_force_bootstrap(true); },
+      "bootstrap a new, empty cluster at once, even if members of an earlier cluster still call this node");
   text("readmit",
        "how a member that returns with an empty data directory is readmitted: auto (by the leader; a corrupt "
        "data directory is also set aside and rebuilt from peers) or manual (with `pawl member remove` and "

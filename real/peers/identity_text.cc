@@ -60,6 +60,18 @@ std::string birth_text(const identity::Membership& membership) {
   return fmt::format("bootstrap requires all initial members: waiting for {}", fmt::join(parts, ", "));
 }
 
+std::string former_peers_text(const identity::Listening& listening) {
+  std::vector<std::string> callers;
+  for (const auto& [node, it] : listening.former_peers())
+    callers.push_back(fmt::format("node {} at {}", node.value, it.address));
+  return fmt::format(
+      "not bootstrapping an empty cluster, because cluster {} counts this node as a member and still runs "
+      "({}). To keep its data, restart this node with --join, or use `pawld recover` if that cluster has "
+      "lost "
+      "its majority. To start an empty cluster anyway, stop those nodes or restart with --force-bootstrap",
+      listening.former_peers().begin()->second.cluster, fmt::join(callers, ", "));
+}
+
 }  // namespace
 
 std::string refusal_text(identity::Refusal refusal, const std::string& path, const KnownCluster& known,
@@ -100,10 +112,11 @@ std::string refusal_text(identity::Refusal refusal, const std::string& path, con
           "node again, start it with an empty data directory and --join",
           line.id.value, path);
     case TakenForMember:
-      return "this node bootstrapped a single-node cluster, but another cluster lists it as a member, so "
-             "both could issue the same sequence values. If this node lost its data, start it with an empty "
-             "data directory and --join; if the other cluster is obsolete, stop its nodes and restart this "
-             "one";
+      return fmt::format(
+          "this node {} a single-node cluster, but another cluster lists it as a member, so both could issue "
+          "the same sequence values. If this node lost its data, start it with an empty data directory and "
+          "--join; if the other cluster is obsolete, stop its nodes and restart this one",
+          identity::has_begun(known.record) ? "bootstrapped" : "would bootstrap");
   }
   std::unreachable();
 }
@@ -115,6 +128,11 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word, const 
           "the peer is node {} of another cluster, {}, whose --members include this address; this cluster is "
           "{}",
           word.from.node.value, cluster_name(word.record), cluster_name(known.record));
+    case identity::Rebuff::FormerPeer:
+      return fmt::format(
+          "the peer is node {} of cluster {}, which counts this node as a member, but this node's data "
+          "directory is empty",
+          word.from.node.value, cluster_name(word.record));
     case identity::Rebuff::OtherGroups:
       return "the peer has a different group count; check whether it runs an older pawld";
     case identity::Rebuff::OtherLevel:
@@ -131,7 +149,8 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word, const 
   std::unreachable();
 }
 
-std::string waiting_text(const identity::Membership& membership) {
+std::string waiting_text(const identity::Membership& membership, const identity::Listening& listening) {
+  if (!listening.former_peers().empty()) return former_peers_text(listening);
   if (membership.is_joining()) {
     std::vector<std::string> doors;
     for (const Address& door : membership.known().join) doors.push_back(text_of(door));
@@ -141,19 +160,9 @@ std::string waiting_text(const identity::Membership& membership) {
   if (membership.is_left_behind())
     return "this data directory predates the cluster's bootstrap; if this persists while all other members "
            "are running, restart this node with an empty data directory";
+  if (membership.is_held() && membership.known().addresses.size() == 1)
+    return "listening for an earlier cluster before the bootstrap";
   return membership.is_guest() ? guest_text(membership) : birth_text(membership);
-}
-
-std::string yield_text(const std::vector<NodeId>& source_nodes, const std::string& source) {
-  std::string nodes;
-  for (const NodeId node : source_nodes) nodes += fmt::format("{}{}", nodes.empty() ? "" : ", ", node.value);
-  return fmt::format(
-      "this node was restored from cluster {}, which still runs on nodes {} and has lost no write. To keep "
-      "that "
-      "cluster, stop this node and start it with an empty data directory. To keep the restored one, do that "
-      "with "
-      "those nodes",
-      source, nodes);
 }
 
 }  // namespace pawl::real

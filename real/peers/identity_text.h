@@ -2,7 +2,6 @@
 // What core/identity decides, for people: what is wrong, and what to do about it.
 
 #include <string>
-#include <vector>
 
 #include "core/identity/acquaintances.h"
 
@@ -17,9 +16,6 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word,
                         const identity::KnownCluster& known);
 
 /// What the node waits for before it is a member; empty: it is one.
-std::string waiting_text(const identity::Membership& membership);
-
-/// Why a restored node refuses all requests, and what to do.
-std::string yield_text(const std::vector<NodeId>& source_nodes, const std::string& source);
+std::string waiting_text(const identity::Membership& membership, const identity::Listening& listening);
 
 }  // namespace pawl::real

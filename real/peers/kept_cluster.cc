@@ -51,8 +51,9 @@ std::expected<KeptCluster, Failure> KeptCluster::open(Folder& folder, const Conf
                       : identity::later_start(kept.line_, kept.known_);
   if (!known) return std::unexpected(kept.failure_of(known.error()));
   kept.bootstrap_level_ = config.numbers.bootstrap_level;
-  identity::Membership membership(*known);
-  // A single node completes its bootstrap right here.
+  if (config.forces_bootstrap) kept.bootstrap_ = identity::Bootstrap::Allowed;
+  identity::Membership membership(*known, kept.bootstrap_);
+  // A single node that need not listen completes its bootstrap right here.
   if (membership.has_begun() && !identity::has_begun(known->record))
     membership.raise_level(kept.bootstrap_level_);
   if (auto written = kept.keep(membership.known()); !written) return std::unexpected(written.error());

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/identity/command_line.h"
+#include "core/identity/membership.h"
 #include "real/base/failure.h"
 #include "real/disk/folder.h"
 #include "real/options/config.h"
@@ -25,6 +26,7 @@ class KeptCluster {
 
   const identity::KnownCluster& known() const { return known_; }
   const identity::CommandLine& line() const { return line_; }
+  identity::Membership membership() const { return identity::Membership(known_, bootstrap_); }
   FeatureLevel bootstrap_level() const { return bootstrap_level_; }
   /// With what is to be done about it.
   Failure failure_of(identity::Refusal refusal) const;
@@ -40,6 +42,7 @@ class KeptCluster {
   Folder* folder_;
   identity::CommandLine line_;
   identity::KnownCluster known_;
+  identity::Bootstrap bootstrap_ = identity::Bootstrap::Held;
   FeatureLevel bootstrap_level_ = kBaseLevel;
 };
 

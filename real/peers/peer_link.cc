@@ -6,6 +6,7 @@
 #include <boost/asio/connect.hpp>
 #include <utility>
 
+#include "core/identity/listening.h"
 #include "real/net/acceptor.h"
 #include "real/tls/credentials.h"
 #include "real/tls/errors.h"
@@ -14,9 +15,9 @@ namespace pawl::real {
 namespace {
 
 constexpr std::chrono::milliseconds kBackoffMin{20};
-constexpr std::chrono::milliseconds kBackoffMax{500};
+constexpr std::chrono::milliseconds kBackoffMax{identity::kReconnectPauseMax.ns / milliseconds(1).ns};
 /// A connection that is not there after so long is tried anew.
-constexpr std::chrono::milliseconds kConnectMax{1000};
+constexpr std::chrono::milliseconds kConnectMax{identity::kConnectTimeMax.ns / milliseconds(1).ns};
 /// A connection that held so long was wanted by the other side. One of another cluster's, or a member that is
 /// configured otherwise, closes it at once.
 constexpr std::chrono::milliseconds kHeld{1000};
@@ -185,7 +186,9 @@ void PeerLink::watch() {
 
 void PeerLink::reconnect(const boost::system::error_code& error) {
   if (is_stopped_) return;
+  was_refused_ = error == boost::asio::error::connection_refused;
   if (says_gone(error)) gone_();
+  if (is_stopped_) return;
   const bool is_cut_short = is_connected_ && !is_held_;
   // A peer that crashes also ends a new connection, but does not accept the next one.
   const bool was_rejected = std::exchange(is_rejected_, is_cut_short && is_unwanted_);

@@ -36,6 +36,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void send(const std::vector<std::string>& frames);
   const Address& address() const { return address_; }
   bool is_connected() const { return is_connected_; }
+  /// The last attempt to connect found the machine, and no process at the port.
+  bool was_refused() const { return was_refused_; }
   std::size_t unsent_bytes() const { return outbox_.pending_bytes(); }
 
  private:
@@ -76,6 +78,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool is_rejected_ = false;  // and so was the one before that
   bool is_waiting_for_room_ = false;
   bool is_stopped_ = false;
+  bool was_refused_ = false;
   bool has_complained_ = false;
   boost::system::error_code logged_error_;
 };

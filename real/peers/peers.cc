@@ -7,6 +7,7 @@
 
 #include "real/base/clock.h"
 #include "real/peers/identity_text.h"
+#include "real/peers/rival_text.h"
 
 namespace pawl::real {
 namespace {
@@ -41,7 +42,13 @@ Peers::Peers(boost::asio::io_context& loop, const HostSettings& settings,
       host_(host),
       failed_(std::move(failed)),
       life_(settings.life),
-      others_(identity::Membership(kept.known()), own_greeting(settings), kept.line().groups),
+      others_(kept.membership(), own_greeting(settings), kept.line().groups),
+      listening_timer_(loop),
+      resolver_(loop,
+                [this](const std::string& name, std::set<std::string> numbers) {
+                  others_.resolved(name, std::move(numbers));
+                  log_rivals();
+                }),
       has_begun_(others_.membership().has_begun()) {}
 
 Peers::~Peers() {
@@ -63,7 +70,7 @@ void Peers::on_accepted(tls::Stream stream) {
   end_when_silent(stream.socket());
   const Connection number = last_reader_ = last_reader_.next();
   boost::system::error_code ignored;
-  const std::string host = stream.socket().remote_endpoint(ignored).address().to_string();
+  const std::string host = number_text(stream.socket().remote_endpoint(ignored).address());
   PeerReaderSink sink{
       .greeted = [this, number](NodeId, const wire::Greeting& greeting) { return greeted(number, greeting); },
       .received = [this, number](wire::ReceivedEnvelope envelope) { received(number, std::move(envelope)); },
@@ -97,8 +104,12 @@ std::expected<void, std::string> Peers::greeted(Connection connection, const wir
     do_what_follows();
     return std::unexpected(std::move(why));
   }
-  if (others_.is_from_source(connection)) {
-    speaker.is_from_source = true;
+  if (others_.is_from_other_cluster(connection)) {
+    if (!std::exchange(speaker.is_from_other_cluster, true) && complaints_.size() < kComplaintsMax) {
+      const std::string why = rebuff_text(identity::Rebuff::OtherCluster, greeting.birth, kept_.known());
+      if (complaints_.insert(speaker.host + why).second)
+        log_.warn("ignoring peer (repeats are not logged) remote={} reason={}", speaker.host, why);
+    }
   } else {
     note_process(speaker, greeting);
     look_for_stranger(speaker, greeting);
@@ -108,7 +119,7 @@ std::expected<void, std::string> Peers::greeted(Connection connection, const wir
 }
 
 void Peers::received(Connection connection, wire::ReceivedEnvelope envelope) {
-  if (readers_.at(connection).is_from_source) return;
+  if (readers_.at(connection).is_from_other_cluster) return;
   look_for_twins(readers_.at(connection));
   const auto heard = others_.hear(connection, envelope.input);
   if (!heard) return;
@@ -123,7 +134,7 @@ void Peers::received(Connection connection, wire::ReceivedEnvelope envelope) {
 void Peers::ended(Connection connection, const std::string& remote, const std::string& why) {
   const auto speaker = readers_.find(connection);
   if (speaker == readers_.end()) return;
-  const bool has_greeted = speaker->second.node != kNobody || speaker->second.is_from_source;
+  const bool has_greeted = speaker->second.node != kNobody || speaker->second.is_from_other_cluster;
   if (speaker->second.connection->has_said_nonsense()) {
     ++refused_count_;
     if (speaker->second.node != kNobody) rejections_.add(speaker->second.node, why, read_monotonic());
@@ -167,8 +178,10 @@ void Peers::do_what_follows() {
   update_links();
   if (membership.has_begun() && !std::exchange(has_begun_, true))
     host_.begin(membership.own_member(), membership.founders(), membership.known().groups);
+  time_listening();
+  resolver_.resolve(others_.hosts_to_resolve());
   log_birth();
-  log_source_nodes();
+  log_rivals();
   if (!refusal || std::exchange(has_left_, true)) return;
   log_.warn("{}", kept_.failure_of(*refusal).what);
   host_.retire();
@@ -191,7 +204,10 @@ void Peers::update_links() {
 std::shared_ptr<PeerLink> Peers::open_link(NodeId node, const Address& address) {
   const auto greeting = [this, node] { return greeting_to(node); };
   const auto gone = [this, node] {
-    if (node != kNobody) host_.peer_gone(others_.member_at(node));
+    if (node == kNobody) return;
+    host_.peer_gone(others_.member_at(node));
+    if (const auto link = links_.find(node); link != links_.end() && link->second->was_refused())
+      others_.refused_at(node);
   };
   auto link = std::make_shared<PeerLink>(loop_, node, address, greeting, log_, gone, tls_);
   link->start();
@@ -209,32 +225,69 @@ void Peers::tell_news() {
     if (link->is_connected() && told_[node] != others_.greeting_to(node)) link->send({greeting_to(node)});
 }
 
-void Peers::log_source_nodes() {
-  const std::vector<NodeId> nodes = others_.source_nodes();
-  const std::string& source = kept_.known().source;
-  std::string reason = others_.yields() ? yield_text(nodes, source) : "";
-  if (reason != yield_reason_ && !reason.empty()) log_.error("refusing all requests reason={}", reason);
-  if (reason.empty() && !yield_reason_.empty())
-    log_.info("the source cluster has lost its quorum: serving again");
-  yield_reason_ = std::move(reason);
-  for (const NodeId node : nodes)
-    if (std::ranges::count(source_nodes_, node) == 0)
+void Peers::time_listening() {
+  const std::optional<identity::ListeningPeriod>& period = others_.listening().period();
+  if (std::exchange(timed_period_, period) == period || !period) return;
+  listening_timer_.expires_after(std::chrono::nanoseconds(period->length.ns));
+  listening_timer_.async_wait([this, timed = *period](const boost::system::error_code& cancelled) {
+    if (cancelled || others_.listening().period() != timed) return;
+    others_.end_listening();
+    do_what_follows();
+  });
+}
+
+void Peers::explain_yielding() {
+  const std::optional<identity::Rival>& rival = others_.preferred_rival();
+  decltype(yielded_to_) now;
+  if (rival) now = {rival->rank.name, rival->nodes};
+  const std::string before = yielded_to_.first;
+  if (std::exchange(yielded_to_, now) == now) return;
+  if (!rival) {
+    yield_reason_.clear();
+    return log_.info("{}", before == kept_.known().source
+                               ? "the source cluster has lost its quorum: serving again"
+                               : "the other cluster no longer takes precedence: serving again");
+  }
+  recovery::Issued issued;
+  for (GroupId id; id.value < host_.group_count(); id = id.next())
+    issued.add(host_.group(id).machine(), host_.group(kFirstGroup).machine());
+  yield_reason_ = yield_text(*rival, kept_.known(), issued, read_wall());
+  log_.error("refusing all requests reason={}", yield_reason_);
+  for (const auto& [name, value] : issued.last_values)
+    log_.warn("the restored cluster may have issued values of a sequence name={} last_value={}", name, value);
+}
+
+void Peers::log_rivals() {
+  explain_yielding();
+  std::set<std::pair<std::string, NodeId>> nodes;
+  for (const identity::Rival& rival : others_.rivals())
+    for (const NodeId node : rival.nodes) nodes.emplace(rival.rank.name, node);
+  constexpr std::string_view kRemedy =
+      "stop it, move its data directory aside, and start it with an empty one";
+  for (const auto& [cluster, node] : nodes) {
+    if (rival_nodes_.contains({cluster, node})) continue;
+    if (cluster == kept_.known().source) {
       log_.warn(
           "a node of the cluster from which this one was restored runs at a member's address peer={} "
-          "source={} "
-          "remedy=\"stop it, move its data directory aside, and start it with an empty one\"",
-          node.value, source);
-  source_nodes_ = nodes;
+          "source={} remedy={}",
+          node.value, cluster, kRemedy);
+    } else {
+      log_.warn("a node of another cluster runs at a member's address peer={} cluster={} remedy={}",
+                node.value, cluster, kRemedy);
+    }
+  }
+  rival_nodes_ = std::move(nodes);
 }
 
 void Peers::log_birth() {
   const bool is_guest = others_.membership().is_guest();
-  std::string text = waiting_text(others_.membership());
+  const bool is_called = !others_.listening().former_peers().empty();
+  std::string text = waiting_text(others_.membership(), others_.listening());
   if (text == logged_birth_) return;
   if (text.empty()) {
     log_.info("{}", is_guest ? "joined the cluster" : "cluster bootstrap complete");
   } else {
-    log_.write(is_guest ? LogLevel::Warn : LogLevel::Info,
+    log_.write(is_guest || is_called ? LogLevel::Warn : LogLevel::Info,
                log_message("waiting for cluster membership reason={}", text));
   }
   logged_birth_ = std::move(text);

@@ -5,12 +5,15 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -21,6 +24,7 @@
 #include "real/host/edge.h"
 #include "real/host/host.h"
 #include "real/net/acceptor.h"
+#include "real/peers/host_resolver.h"
 #include "real/peers/kept_cluster.h"
 #include "real/peers/peer_link.h"
 #include "real/peers/peer_reader.h"
@@ -52,6 +56,7 @@ class Peers final : public Mail {
   const std::vector<NodeId>& newcomers() const override { return others_.newcomers(); }
   Lineage lineage() const override;
   const std::string& yield_reason() const override { return yield_reason_; }
+  bool delays_serving() const override { return others_.delays_serving(); }
   std::uint64_t refused_count() const override { return refused_count_; }
   std::vector<RejectedPeer> rejected_peers() const override;
   std::optional<Error> begin_finalization() override;
@@ -72,8 +77,8 @@ class Peers final : public Mail {
     /// Which process of which node speaks there; kNobody: it has not greeted.
     NodeId node{};
     std::uint64_t life = 0;
-    /// See Acquaintances::source_nodes(); `node` is then kNobody.
-    bool is_from_source = false;
+    /// See Acquaintances::rivals(); `node` is then kNobody.
+    bool is_from_other_cluster = false;
   };
   /// The newest process that said to be a node.
   struct Newest {
@@ -93,8 +98,10 @@ class Peers final : public Mail {
   std::shared_ptr<PeerLink> open_link(NodeId node, const Address& address);
   std::string greeting_to(NodeId node);
   void tell_news();
+  void time_listening();
   void log_birth();
-  void log_source_nodes();
+  void log_rivals();
+  void explain_yielding();
 
   // twins.cc: what people are told of two machines with one number.
   void note_process(Reader& speaker, const wire::Greeting& greeting);
@@ -114,6 +121,9 @@ class Peers final : public Mail {
   std::function<void(Failure)> failed_;
   std::uint64_t life_;
   identity::Acquaintances others_;
+  boost::asio::steady_timer listening_timer_;
+  std::optional<identity::ListeningPeriod> timed_period_;
+  HostResolver resolver_;
   bool has_begun_;
   bool has_left_ = false;
   std::map<NodeId, std::shared_ptr<PeerLink>> links_;
@@ -130,8 +140,9 @@ class Peers final : public Mail {
   Seldom seldom_;
   std::string logged_birth_;
   std::string yield_reason_;
-  /// As last logged.
-  std::vector<NodeId> source_nodes_;
+  /// As last logged: the cluster to which this node yields with its nodes, and all nodes of rivals.
+  std::pair<std::string, std::vector<NodeId>> yielded_to_;
+  std::set<std::pair<std::string, NodeId>> rival_nodes_;
   /// What was refused and why, so that each is logged once.
   std::set<std::string> complaints_;
 };

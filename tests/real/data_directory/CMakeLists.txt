@@ -34,6 +34,8 @@ add_test(NAME restore_clock_test
 set_tests_properties(restore_clock_test PROPERTIES LABELS "real" TIMEOUT 600)
 quick_and_long(lost_files Long)
 quick_and_long(scheduled_backup Long)
+quick_and_long(takeover Long)
+quick_and_long(unknown_writes Long)
 add_test(NAME unfinished_test
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/unfinished_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(unfinished_test PROPERTIES LABELS "real" TIMEOUT 600)

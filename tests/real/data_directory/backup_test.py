@@ -292,13 +292,13 @@ class Long(BackupTest):
         self.pawl(old, "backup", self.file, env=root)
         node = self.restored(self.file)
         self.pawl(node, "resume", "new-sequences", status=1)
-        self.assertEqual(self.pawl(node, "resume", "new-spaces", env=root), "suspended: new-sequences\n")
+        self.assertEqual(self.pawl(node, "resume", "new-spaces", env=root), "suspended: locks new-sequences\n")
 
     def test_locks_resume_after_the_longest_lease(self):
         old = self.started(1).nodes[0]
         write(old, "LOCK.ACQUIRE held 3000")
         self.pawl(old, "backup", self.file)
-        node = self.restored(self.file, "--epoch", 20)
+        node = self.restored(self.file, "--epoch", 20, "--longest-lease", "1s")
         wait_for(lambda: "locks" not in self.pawl(node, "resume"), "the suspension to end")
         self.assertGreater(write(node, "LOCK.ACQUIRE other 1000"), 20 << 48)
         self.pawl(node, "backup", self.file)

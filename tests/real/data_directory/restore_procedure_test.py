@@ -63,7 +63,7 @@ class Quick(BackupTest):
         self.pawl(node, "resume", "sequences", "--skip", 50, status=1)
         self.assertEqual([ask(node, f"SEQ.NEXT {it}") for it in ("up", "other", "down", "short", "spent")],
                          [501, 58, -156, "-EXHAUSTED", "-EXHAUSTED"])
-        self.assertEqual(self.pawl(node, "resume", "new-sequences", "new-spaces"), "suspended: sequences\n")
+        self.assertEqual(self.pawl(node, "resume", "new-sequences", "new-spaces", "locks"), "suspended: sequences\n")
         self.assertEqual(self.json(node, "resume", "sequences", "--skip", 49)["resumed"], 1)
         self.assertEqual([ask(node, f"SEQ.NEXT {it}") for it in ("other", "short")], [59, 50])
         self.assertEqual(self.json(node, "health")["warnings"], [])

@@ -1,0 +1,25 @@
+#include "real/base/duration_text.h"
+
+#include <absl/time/time.h>
+
+#include <charconv>
+#include <cstdint>
+
+namespace pawl::real {
+
+std::optional<Duration> parse_duration(const std::string& text) {
+  absl::Duration duration;
+  if (text.ends_with('d')) {
+    std::int64_t days = 0;
+    const char* unit = &text.back();
+    const auto [end, error] = std::from_chars(text.data(), unit, days);
+    if (error != std::errc{} || end != unit) return std::nullopt;
+    duration = absl::Hours(24) * days;
+  } else if (!absl::ParseDuration(text, &duration)) {
+    return std::nullopt;
+  }
+  if (duration < absl::ZeroDuration() || duration > absl::Hours(24) * 73050) return std::nullopt;
+  return nanoseconds(absl::ToInt64Nanoseconds(duration));
+}
+
+}  // namespace pawl::real
