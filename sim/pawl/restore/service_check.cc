@@ -251,6 +251,8 @@ class ServiceCheck {
     for (const auto& [name, lease] : fenced_leases_) waiting[name] = std::max(waiting[name], lease);
     Duration longest;
     for (const auto& [name, lease] : waiting) longest = std::max(longest, lease);
+    // The operator has named the longest lease that any holder counts on, known to the data or not.
+    longest = std::max(longest, rebuilt_.options.longest_lease);
     // They are revoked. Only the suspension protects their holders.
     std::erase_if(waiting, [](const auto& it) { return it.first.starts_with(kEtcdLeasePrefix); });
     const bool resumes = is_suspended_ && chance("restore.resumes_locks", 40);
@@ -268,7 +270,10 @@ class ServiceCheck {
     const machine::Request acquire{std::nullopt, machine::LockAcquire{name, "", kLeaseMin}};
     const machine::Outcome outcome = send(acquire);
     if (!outcome) {
-      if (node_.uptime() > not_before + seconds(10)) fail("a lock stays blocked", acquire, outcome);
+      // The suspension allows for drift.
+      const Duration drift =
+          machine::with_drift(rebuilt_.options.longest_lease) - rebuilt_.options.longest_lease;
+      if (node_.uptime() > not_before + drift + seconds(10)) fail("a lock stays blocked", acquire, outcome);
       return false;
     }
     if (node_.uptime() < not_before) fail("a lock has two holders", acquire, outcome);
