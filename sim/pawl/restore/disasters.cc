@@ -14,10 +14,12 @@
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/operations.h"
 #include "core/recovery/backup_replay.h"
+#include "core/recovery/issued.h"
 #include "core/recovery/lost_writes.h"
 #include "core/wire/entry.h"
 #include "core/wire/request_page.h"
 #include "sim/pawl/restore/checks.h"
+#include "sim/pawl/restore/meetings.h"
 #include "sim/pawl/restore/old_cluster.h"
 #include "sim/pawl/restore/source_return.h"
 #include "sim/pawl/store/oracle.h"
@@ -62,6 +64,16 @@ std::map<std::string, std::string> encode_rows(const std::vector<machine::Row>& 
   return encoded;
 }
 
+std::uint64_t highest_timestamp_in(const std::vector<recovery::GroupState>& states) {
+  std::uint64_t highest = 0;
+  for (const recovery::GroupState& state : states)
+    for (const machine::Row& row : state.rows)
+      if (const auto* it = std::get_if<machine::StoreRow>(&row); it != nullptr && it->record)
+        if (const auto* head = std::get_if<commit::StoreHead>(&it->record->value))
+          highest = std::max(highest, head->clock);
+  return highest;
+}
+
 class Disasters {
  public:
   explicit Disasters(PawlSession& me)
@@ -85,10 +97,14 @@ class Disasters {
       states.push_back(std::move(cut->state));
     }
     PAWL_SOMETIMES("restore.writes-follow-the-backup", old_.serial() > window.last);
-    recovery::RebuildOptions options = draw_options();
-    const auto result =
-        rebuild(options, [&] { return recovery::restore(states, level(), options, values_); });
-    if (result) check({old_, true, options, *result, began, ended, false, window.first.front()}, window);
+    recovery::RebuildOptions options = draw_options(highest_timestamp_in(states));
+    options.taken_at = WallTime{kWallBegin.ns + began.ns};
+    const Build restore = [&] { return recovery::restore(states, level(), options, values_); };
+    const auto result = rebuild(options, restore);
+    if (!result) return;
+    const auto first =
+        check({old_, true, options, *result, began, ended, false, window.first.front()}, window);
+    if (first && chance("restore.twice", 25)) restore_again(*first, options, restore);
   }
 
   void lose_nodes_and_recover() {
@@ -106,7 +122,7 @@ class Disasters {
       if (has_old_copies && chance("recover.copies_differ", 40)) me_.think();
     }
     if (survivors.empty()) return;
-    recovery::RebuildOptions options = draw_options();
+    recovery::RebuildOptions options = draw_options(0);
     options.is_stale = has_old_copies || options.skip.has_value();
     const auto result = rebuild(options, [&] { return recovery::recover(survivors, options, values_); });
     if (!result) return;
@@ -282,12 +298,19 @@ class Disasters {
 
   static std::uint64_t epoch_above(std::uint64_t number) { return (number >> recovery::kEpochShift) + 1; }
 
-  recovery::RebuildOptions draw_options() {
+  /// `known_timestamp` is the highest in the data.
+  recovery::RebuildOptions draw_options(std::uint64_t known_timestamp) {
     recovery::RebuildOptions options{.now = WallTime{kWallBegin.ns + me_.now().ns} + kDowntime};
     if (chance("restore.skips", 25)) options.skip = me_.choices().choose("restore.skip", 4);
-    // The operator gives an epoch if the old cluster's clocks were ahead.
+    options.longest_lease = {};
+    for (const auto& [lock, until] : me_.store_oracle().leases().promised_until(me_.now()))
+      options.longest_lease = std::max(options.longest_lease, until - me_.now());
+    // The operator gives an epoch if the old cluster's clocks went ahead and the data cannot show that.
     const auto by_clock = static_cast<std::uint64_t>(machine::microsecond_of(options.now));
-    if (chance("restore.epoch", 10) || highest_timestamp(me_) >= by_clock)
+    const bool has_counted_on =
+        known_timestamp >= by_clock && highest_timestamp(me_) < known_timestamp + 1'000'000;
+    PAWL_SOMETIMES("restore.timestamps-are-ahead-in-the-backup", has_counted_on);
+    if (chance("restore.epoch", 10) || (highest_timestamp(me_) >= by_clock && !has_counted_on))
       options.epoch = epoch_above(by_clock);
     return options;
   }
@@ -304,32 +327,57 @@ class Disasters {
     return std::nullopt;
   }
 
-  void check(const Rebuilt& rebuilt, const std::optional<Window>& window) {
+  /// Returns the new cluster, unless it was replaced meanwhile.
+  std::unique_ptr<RestoredNode> check(const Rebuilt& rebuilt, const std::optional<Window>& window) {
     cluster_.count_restore();
     const std::uint64_t nodes = chance("restore.into_three_nodes", 20) ? 3 : 1;
-    const auto node =
+    auto node =
         std::make_unique<RestoredNode>(rebuilt.result, values_, rebuilt.options.now, me_.choices(), nodes);
-    if (!node->has_valid_checkpoints()) return report("a joining node would refuse the new state");
+    if (!node->has_valid_checkpoints()) {
+      report("a joining node would refuse the new state");
+      return nullptr;
+    }
     PAWL_SOMETIMES("restore.uncommitted-entries-are-applied", !window);
     if (window) report(check_contents(rebuilt, *window, *node));
-    report(check_service(rebuilt, *node, me_, [&] { disturb(*node, rebuilt); }));
+    bool is_replaced = false;
+    report(check_service(rebuilt, *node, me_, [&] { is_replaced = disturb(*node, rebuilt); }));
     if (!node->await_all_voters()) report("the other nodes of the restored cluster do not join it");
     report(check_return_of_source(me_));
+    if (chance("restore.beside_a_cluster", 30)) report(check_restore_beside_a_cluster(me_.choices()));
+    if (chance("restore.wipes_founders", 10)) report(check_wiped_founders(me_.choices()));
+    return is_replaced ? nullptr : std::move(node);
   }
 
-  /// Suspensions must outlast a crash, a recovery that loses nothing, and another restore.
-  void disturb(RestoredNode& node, const Rebuilt& first) {
+  /// The restored cluster is lost too, and the same backup is restored once more.
+  void restore_again(const RestoredNode& first, recovery::RebuildOptions& options, const Build& restore) {
+    recovery::Issued issued;
+    for (GroupId group; group.value < group_count(); group = group.next())
+      issued.add(first.machine(group), first.machine(kFirstGroup));
+    options.now = first.wall() + kDowntime * 3;
+    if (options.epoch) ++*options.epoch;
+    const auto result = rebuild(options, restore);
+    if (!result) return;
+    if (result->counter_base <= issued.highest_token)
+      report("a second restore repeats the tokens of the first");
+    if (level() >= kStoreLevel && highest_timestamp_in(result->states) <= issued.highest_revision)
+      report("a second restore repeats the timestamps of the first");
+  }
+
+  /// Suspensions must outlast a crash, a recovery that loses nothing, and another restore. True if that has
+  /// made another cluster.
+  bool disturb(RestoredNode& node, const Rebuilt& first) {
     const std::uint64_t how = me_.choices().choose("restore.disturbance", 4);
     if (how == 1) node.crash_and_restart();
     // A second restore suspends everything, so it follows a first one that did.
     const bool is_restore = how == 3 && first.is_from_backup && !first.options.skip;
-    if (how != 2 && !is_restore) return;
+    if (how != 2 && !is_restore) return false;
     PAWL_SOMETIMES("restore.restored-cluster-is-restored", is_restore);
     recovery::RebuildOptions options{.now = node.wall() + kDowntime, .is_stale = is_restore};
     if (first.options.epoch) options.epoch = *first.options.epoch + 1;
     const auto result =
         rebuild(options, [&] { return recovery::recover(node.survivors(), options, values_); });
     if (result) node = RestoredNode(*result, values_, options.now, me_.choices());
+    return true;
   }
 
   PawlSession& me_;

@@ -46,7 +46,7 @@ std::string check_return_of_source(PawlSession& me) {
   const std::uint64_t hosts = me.run().hosts;
   if (hosts == 1 || !is_placement_settled(me)) return {};
   const birth::Record source = record_of(hosts, 1);
-  // A drill runs on other machines, and a stray restore is the source of nobody.
+  // A drill runs on other machines, and the callers need not be the source.
   const bool is_drill = me.choices().chance("restore.is_a_drill", 150'000);
   const bool is_stray = me.choices().chance("restore.caller_is_a_stray", 150'000);
   identity::KnownCluster known;
@@ -64,10 +64,10 @@ std::string check_return_of_source(PawlSession& me) {
     const auto calls = [&](NodeId member) { return callers.contains(node_of(member).value); };
     const bool can_serve = std::ranges::any_of(
         groups, [&](const Oracles& it) { return has_majority(it.logs().committed_members(), calls); });
-    if (restored.yields() == (can_serve && !is_drill && !is_stray)) return {};
+    if (restored.yields() == (can_serve && !is_drill)) return {};
     return fmt::format("the restored cluster {} while nodes {} of {} call",
                        restored.yields() ? "yields" : "serves", fmt::join(callers, ", "),
-                       is_stray || is_drill ? "an unrelated cluster" : "its source");
+                       is_stray ? "an unrelated cluster" : "its source");
   };
   for (std::uint64_t node = 2; node <= hosts; ++node) {
     if (!me.choices().chance("restore.old_node_returns", 600'000)) continue;

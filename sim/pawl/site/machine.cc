@@ -50,7 +50,7 @@ Machine::Machine(const Boot<Site>& boot, Choices& choices)
                            .birth = {},
                            .life = options_.life,
                            .levels = {.supported = version_}};
-  others_.emplace(identity::Membership(*std::move(known)), own, line.groups);
+  others_.emplace(identity::Membership(*std::move(known), identity::Bootstrap::Held), own, line.groups);
 }
 
 /// An old version starts only on a directory that it can open, and the operator soon replaces it.
@@ -66,6 +66,17 @@ void Machine::draw_version(const Boot<Site>& boot, Choices& choices) {
     options_.large_cluster_replicas = node::kLargeClusterReplicas;
     finalize_at_ = boot.now.monotonic + delay;
   }
+}
+
+/// Links here call ten times as often as real ones.
+void Machine::time_listening(Instant now) {
+  if (now >= listens_until_ && others_->listening().period() == timed_period_) {
+    others_->end_listening();
+    has_followed_ = true;
+  }
+  const std::optional<identity::ListeningPeriod>& period = others_->listening().period();
+  if (std::exchange(timed_period_, period) != period)
+    listens_until_ = period ? now + nanoseconds(period->length.ns / 10) : kNever;
 }
 
 void Machine::finalize_upgrade(Instant now) {
@@ -115,6 +126,7 @@ Effects<Site> Machine::step(Now now, std::vector<Input<Site>>&& inputs, Choices&
   if (!others_ || refusal_) return effects;
 
   incoming_.end_silent_ones(now.monotonic, *others_);
+  time_listening(now.monotonic);
   refusal_ = others_->refusal();
   if (!node_ && !refusal_ && others_->membership().has_begun()) begin(now, choices);
   node::NodeEffects did = node_ && !refusal_ ? step_node(now, choices) : node::NodeEffects{};
@@ -126,7 +138,7 @@ Effects<Site> Machine::step(Now now, std::vector<Input<Site>>&& inputs, Choices&
   for (const node::ReadRows& it : did.read) effects.lookup.push_back({it.part, it});
   for (node::ClientReply& it : did.reply)
     effects.answer.emplace_back(RequestId{it.client.value}, std::move(it.outcome));
-  if (!refusal_) effects.wake_at = std::min({looked_at_, outgoing_.wake_at(), did.wake_at});
+  if (!refusal_) effects.wake_at = std::min({looked_at_, listens_until_, outgoing_.wake_at(), did.wake_at});
   return effects;
 }
 

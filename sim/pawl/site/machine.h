@@ -37,6 +37,7 @@ class Machine {
  private:
   bool is_left_behind() const;
   void draw_version(const Boot<Site>& boot, Choices& choices);
+  void time_listening(Instant now);
   void finalize_upgrade(Instant now);
   void take(Input<Site>&& input, Instant now, Effects<Site>& effects);
   void begin(Now now, Choices& choices);
@@ -53,6 +54,8 @@ class Machine {
   Instant finalize_at_ = kNever;
   std::optional<identity::Refusal> refusal_;
   std::optional<identity::Acquaintances> others_;
+  std::optional<identity::ListeningPeriod> timed_period_;
+  Instant listens_until_ = kNever;
   Incoming incoming_;
   Outgoing outgoing_;
 

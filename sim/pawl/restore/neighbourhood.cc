@@ -1,0 +1,102 @@
+#include "sim/pawl/restore/neighbourhood.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <utility>
+
+namespace pawl::sim {
+namespace {
+
+constexpr Duration kNeighbourStep = milliseconds(250);
+constexpr std::array<const char*, Neighbourhood::kSpellings> kHostPrefixes{"10.0.0.", "m", "server-"};
+
+/// Machines have one digit.
+std::uint64_t machine_named(const std::string& host) { return static_cast<std::uint64_t>(host.back() - '0'); }
+
+std::string number_of_machine(std::uint64_t machine) { return Neighbourhood::address_of(machine, 0).host; }
+
+}  // namespace
+
+Address Neighbourhood::address_of(std::uint64_t machine, std::uint64_t spelling) {
+  return {fmt::format("{}{}", kHostPrefixes.at(spelling), machine), 7421};
+}
+
+void Neighbourhood::start(std::uint64_t machine, identity::Membership membership,
+                          const std::optional<raft::Configuration>& members) {
+  stop(machine);
+  wire::Greeting own;
+  own.life = ++lives_;
+  own.levels.supported = kSupportedLevel;
+  Process process{identity::Acquaintances(std::move(membership), own, std::nullopt)};
+  if (members) process.others.follow(*members, {.since = LogIndex{1}, .members = *members});
+  keep_time(processes_.emplace(machine, std::move(process)).first->second);
+}
+
+void Neighbourhood::stop(std::uint64_t machine) {
+  auto stopped = processes_.extract(machine);
+  if (!stopped) return;
+  for (auto& [target, link] : stopped.mapped().links) close(target, link);
+  for (auto& [other, process] : processes_)
+    if (const auto link = process.links.find(machine); link != process.links.end())
+      close(machine, link->second);
+}
+
+const identity::Acquaintances* Neighbourhood::at(std::uint64_t machine) const {
+  const auto found = processes_.find(machine);
+  return found == processes_.end() || found->second.others.refusal() ? nullptr : &found->second.others;
+}
+
+std::string Neighbourhood::run(Duration duration, const std::function<std::string()>& check) {
+  for (const Duration until = now_ + duration; now_ < until;) {
+    now_ = now_ + kNeighbourStep;
+    for (auto& [machine, process] : processes_) {
+      if (process.others.refusal()) continue;
+      for (const auto& [node, address] : process.others.links()) call(machine, process, node, address);
+    }
+    for (auto& [machine, process] : processes_) {
+      if (process.others.refusal()) continue;
+      for (const std::string& host : process.others.hosts_to_resolve())
+        process.others.resolved(host, {number_of_machine(machine_named(host))});
+      keep_time(process);
+    }
+    if (std::string fault = check(); !fault.empty()) return fault;
+  }
+  return {};
+}
+
+void Neighbourhood::call(std::uint64_t machine, Process& process, NodeId node, const Address& address) {
+  const std::uint64_t target = machine_named(address.host);
+  const auto [found, is_new] = process.links.try_emplace(target);
+  Link& link = found->second;
+  if (is_new) {
+    const Duration longest = identity::kReconnectPauseMax + identity::kConnectTimeMax;
+    const auto steps = static_cast<std::uint64_t>(longest.ns / kNeighbourStep.ns);
+    link.pause = kNeighbourStep * static_cast<std::int64_t>(1 + choices_->choose("restore.pause", steps));
+  }
+  const bool is_open = link.connection != identity::Connection{};
+  if (!is_open && now_ < link.next_attempt) return;
+  link.next_attempt = now_ + link.pause;
+  // Every other machine without a process is switched off, and stays silent.
+  if (at(target) == nullptr) return target % 2 == 0 ? process.others.refused_at(node) : void();
+  const wire::Greeting greeting = process.others.greeting_to(node);
+  if (is_open && greeting == link.told) return;
+  if (!is_open) link.connection = last_connection_ = last_connection_.next();
+  link.told = greeting;
+  if (!processes_.at(target).others.greeted(link.connection, greeting, number_of_machine(machine)))
+    close(target, link);
+}
+
+void Neighbourhood::close(std::uint64_t target, Link& link) {
+  const identity::Connection connection = std::exchange(link.connection, {});
+  link.next_attempt = now_ + link.pause;
+  if (const auto it = processes_.find(target); it != processes_.end()) it->second.others.ended(connection);
+}
+
+void Neighbourhood::keep_time(Process& process) const {
+  const std::optional<identity::ListeningPeriod> period = process.others.listening().period();
+  if (std::exchange(process.timed, period) != period && period) process.listens_until = now_ + period->length;
+  if (period && now_ >= process.listens_until) process.others.end_listening();
+}
+
+}  // namespace pawl::sim
