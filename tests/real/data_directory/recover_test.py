@@ -92,7 +92,7 @@ class Recover(support.Test):
     def test_tokens_grow_across_recoveries_from_one_backup(self):
         node, old, (last,) = self.single_node("LOCK.ACQUIRE job 500")
         for words in (["--stale"], ["--stale"], ["--stale", "--epoch", 1], ["--stale", "--epoch", 30]):
-            self.recover(node, *words, old)
+            self.recover(node, *words, "--longest-lease", "500ms", old)
             support.wait_for(lambda: write(node, "LOCK.ACQUIRE other 500") != "-OVERLOADED", "the suspension's end")
             previous, last = last, ask(node, "LOCK.ACQUIRE job 500 WAIT 9000")
             self.assertGreater(last, previous)
