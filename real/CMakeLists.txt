@@ -34,7 +34,7 @@ pawl_library(pawl_real_files disk/durable_file.cc LIBS pawl_base fmt::fmt)
 pawl_library(pawl_real_disk disk/disk_writer.cc disk/row_snapshot.cc disk/folder.cc disk/folder_marks.cc
              disk/unfinished_recovery.cc
              disk/log_store.cc disk/room.cc disk/table_pace.cc disk/newest_sequences.cc disk/pending_rows.cc disk/group_batch.cc disk/older_rows.cc disk/row_reading.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
-             disk/manifest_seal.cc disk/segment_files.cc disk/store.cc disk/store_options.cc disk/table_check.cc disk/value_lookup.cc disk/value_reader.cc disk/volume_monitor.cc
+             disk/journal_end.cc disk/manifest_seal.cc disk/segment_files.cc disk/store.cc disk/store_options.cc disk/table_check.cc disk/value_lookup.cc disk/value_reader.cc disk/volume_monitor.cc
              disk/backend/backend.cc disk/backend/memory_backend.cc disk/backend/rocksdb_backend.cc
              disk/backend/sqlite_backend.cc disk/backend/sqlite_connection.cc disk/backend/sqlite_pages.cc
              LIBS pawl_real_files pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared SQLite::SQLite3 fmt::fmt Threads::Threads)
@@ -48,7 +48,7 @@ pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net
              host/activity.cc host/busy_signal.cc host/deletion_log.cc host/request_summary.cc host/request_tracer.cc base/memory_watch.cc
              LIBS pawl_real_wrong_port pawl_real_tls pawl_real_disk pawl_real_config pawl_identity pawl_recovery pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc offline/directory_values.cc offline/migration.cc
-             offline/offline.cc offline/recovery.cc offline/format1/database.cc offline/format1/replay.cc
+             offline/offline.cc offline/recovery.cc offline/salvage.cc offline/format1/database.cc offline/format1/replay.cc
              offline/format1/wal_check.cc offline/recovered_directory.cc offline/recovery_report.cc offline/restore.cc
              LIBS pawl_real_backup pawl_real_host)
 # What of the Redis edge is pure: parsing, and how answers look.

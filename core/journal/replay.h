@@ -6,6 +6,7 @@
 #include <expected>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/journal/record.h"
@@ -41,6 +42,8 @@ class Replay {
 
   /// The log without what lies at or before its base. Error: something is missing.
   std::expected<StoredLog, std::string> finish();
+  /// All that the records have said, however incomplete.
+  StoredLog take_unchecked() && { return std::move(log_); }
 
  private:
   std::expected<void, std::string> take_entry(const Record& record);

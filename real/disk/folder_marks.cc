@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "real/disk/durable_file.h"
+#include "real/disk/journal_end.h"
 
 namespace pawl::real {
 namespace {
@@ -72,11 +73,11 @@ class RecordedMarks {
   /// Empty if it is not recorded.
   std::string text(const std::string& name) const { return values_.contains(name) ? values_.at(name) : ""; }
 
-  std::optional<std::int64_t> time(const std::string& name) const {
+  std::optional<std::int64_t> number(const std::string& name) const {
     const std::string digits = text(name);
-    std::int64_t ns = 0;
-    const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), ns);
-    return parsed.ec == std::errc{} ? std::optional(ns) : std::nullopt;
+    std::int64_t value = 0;
+    const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    return parsed.ec == std::errc{} ? std::optional(value) : std::nullopt;
   }
 
  private:
@@ -105,7 +106,7 @@ Provenance provenance_by_inodes(const Folder& folder, const RecordedMarks& recor
 bool was_touched(const Folder& folder, const std::string& name, const RecordedMarks& recorded) {
   const FileStamp file = stamp_of(folder, name);
   if (file.changed_ns == file.modified_ns) return false;
-  if (const auto changed = recorded.time("ctime:" + name)) return file.changed_ns != *changed;
+  if (const auto changed = recorded.number("ctime:" + name)) return file.changed_ns != *changed;
   const std::int64_t delay = recorded.text(name).empty() ? kRenameDelayNs : 0;
   return file.changed_ns > std::max(file.modified_ns + delay, stamp_of(folder, kFile).modified_ns);
 }
@@ -114,14 +115,23 @@ Provenance provenance_by_times(const Folder& folder, const RecordedMarks& record
   // Change times are not needed after a graceful shutdown, so chown and chmod do not count then.
   const bool is_stopped = recorded.text("state") == "stopped";
   for (const std::string& name : journal_files(folder)) {
-    if (is_stopped ? stamp_of(folder, name).modified_ns < recorded.time("mtime:" + name).value_or(0)
+    if (is_stopped ? stamp_of(folder, name).modified_ns < recorded.number("mtime:" + name).value_or(0)
                    : was_touched(folder, name, recorded))
       return Provenance::Touched;
   }
   const FileStamp constant = stamp_of(folder, kConstantFile);
-  const auto modified = recorded.time(fmt::format("mtime:{}", kConstantFile));
+  const auto modified = recorded.number(fmt::format("mtime:{}", kConstantFile));
   const bool is_rewritten = modified && !constant.mark.empty() && constant.modified_ns != *modified;
   return is_rewritten ? Provenance::Touched : Provenance::Original;
+}
+
+/// Plain `cp` over a segment looks like a write of the node's own.
+bool has_older_journal(const Folder& folder, const RecordedMarks& recorded) {
+  const auto value_of = [&](const char* name) {
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(recorded.number(name).value_or(0), 0));
+  };
+  const JournalEnd end{{value_of("end:segment")}, value_of("end:offset"), {value_of("end:batch")}};
+  return end.batch != journal::BatchNumber{} && is_journal_rolled_back(folder.log_path(), end);
 }
 
 }  // namespace
@@ -133,7 +143,9 @@ Provenance provenance_of(const Folder& folder) {
   if (!*text) return Provenance::Original;
   const RecordedMarks recorded(**text);
   const Provenance by_inodes = provenance_by_inodes(folder, recorded);
-  return by_inodes != Provenance::Original ? by_inodes : provenance_by_times(folder, recorded);
+  if (by_inodes != Provenance::Original) return by_inodes;
+  return has_older_journal(folder, recorded) ? Provenance::Overwritten
+                                             : provenance_by_times(folder, recorded);
 }
 
 std::expected<void, Failure> doubt_place(const Folder& folder, Provenance provenance) {
@@ -156,6 +168,9 @@ std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state) {
   }
   if (const FileStamp file = stamp_of(folder, kConstantFile); !file.mark.empty())
     text += fmt::format("mtime:{} {}\n", kConstantFile, file.modified_ns);
+  if (const auto end = find_journal_end(folder.log_path()))
+    text += fmt::format("end:segment {}\nend:offset {}\nend:batch {}\n", end->segment.value, end->offset,
+                        end->batch.value);
   // The text names its own inode, so create the temporary file that write_durably() fills and renames.
   const std::string next = fmt::format("{}.next", kFile);
   const int file = ::open(folder.path_of(next).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);

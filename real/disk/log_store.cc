@@ -25,7 +25,8 @@ constexpr std::size_t kCarriedAtOnce = 1024;
 Failure damaged_log(const std::string& path, const journal::Damage& damage) {
   return {
       kExitDisk,
-      fmt::format("the journal in {} is corrupt: {}; it is intact up to entry {}{}; nothing was changed. {}",
+      fmt::format("the journal in {} is corrupt: {}; it is intact up to entry {}{}; nothing was changed. {}, "
+                  "which can also save the intact part of this directory",
                   path, damage.what, damage.sound_to.at(kFirstGroup).value,
                   damage.sound_to.size() > 1 ? " of group 0" : "", kDamageAdvice)};
 }
@@ -37,7 +38,9 @@ Failure of_later_version(const std::string& path, std::string_view what) {
                   path, what)};
 }
 
-std::expected<raft::Boot, Failure> boot_of(const journal::StoredLog& log) {
+}  // namespace
+
+std::expected<raft::Boot, Failure> decode_log(const journal::StoredLog& log) {
   raft::Boot boot{.hard = log.hard, .base = log.base, .log = {}, .applied = log.base.index};
   if (!log.members.empty()) {
     auto members = wire::decode_members(log.members);
@@ -67,8 +70,6 @@ std::expected<raft::Boot, Failure> boot_of(const journal::StoredLog& log) {
   }
   return boot;
 }
-
-}  // namespace
 
 std::expected<LogStore, Failure> LogStore::create(const std::string& path) {
   auto files = SegmentFiles::open(path, kSegmentBytes);
@@ -128,7 +129,7 @@ std::expected<std::vector<raft::Boot>, Failure> LogStore::boot(std::uint64_t gro
                                  "is {}: they come from different data directories; nothing was changed",
                                  group.value, groups)});
     }
-    auto boot = boot_of(log);
+    auto boot = decode_log(log);
     if (!boot) return std::unexpected(boot.error());
     boots[group.value] = *std::move(boot);
     if (!kept_) continue;

@@ -23,6 +23,9 @@ namespace pawl::real {
 
 inline constexpr std::uint64_t kSegmentBytes = 8U << 20U;
 
+/// Error kExitDisk: an entry or the members are invalid, or were written by another version.
+std::expected<raft::Boot, Failure> decode_log(const journal::StoredLog& log);
+
 class LogStore {
  public:
   /// A new log in the folder `path`, which exists and is empty. Error kExitDisk.

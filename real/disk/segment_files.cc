@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -123,6 +124,12 @@ std::expected<std::string_view, std::string> SegmentFiles::read(journal::Segment
   }
   return std::string_view(buffer_.get(), bytes);
 }
+
+journal::SegmentFiles SegmentFiles::for_reading() {
+  return {.ids = ids(), .segment_bytes = segment_bytes_, .read = std::bind_front(&SegmentFiles::read, this)};
+}
+
+bool SegmentFiles::sync(journal::SegmentId id) const { return ::fdatasync(files_.at(id).get()) == 0; }
 
 std::expected<void, Failure> SegmentFiles::write(journal::SegmentId id, std::uint64_t offset,
                                                  std::string_view bytes) {

@@ -38,6 +38,11 @@ class SegmentFiles {
   std::expected<std::string_view, std::string> read(journal::SegmentId id, std::uint64_t offset,
                                                     std::uint64_t bytes);
 
+  /// As the journal's readers take them. Valid while this object stays in its place.
+  journal::SegmentFiles for_reading();
+  /// Makes durable what another descriptor has written to the segment.
+  [[nodiscard]] bool sync(journal::SegmentId id) const;
+
   /// Durable when it returns. `offset`, size and address are multiples of journal::kBlockBytes. Error
   /// kExitDisk: nobody knows which of these sectors the disk has now. If it only lacked room, the same write
   /// may be made again: nothing that was written to such a file waits in a cache.

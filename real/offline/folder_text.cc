@@ -91,7 +91,7 @@ std::string group_text(const GroupView& group, const GroupTotals& state) {
 }  // namespace
 
 std::string folder_json(const FolderView& view, std::span<const GroupTotals> totals) {
-  const auto& [identity, known, member, groups, provenance, rows_path] = view;
+  const auto& [identity, known, member, groups, provenance, rows_path, salvaged] = view;
   Json json;
   json["node"] = identity.node.value;
   json["cluster"] = identity.cluster.value;
@@ -114,7 +114,7 @@ std::string folder_json(const FolderView& view, std::span<const GroupTotals> tot
 }
 
 std::string folder_text(const FolderView& view, std::span<const GroupTotals> totals) {
-  const auto& [identity, known, member, groups, provenance, rows_path] = view;
+  const auto& [identity, known, member, groups, provenance, rows_path, salvaged] = view;
   std::string text = fmt::format("node {} of cluster {}; storage ID {}; {}{}\n", identity.node.value,
                                  identity.cluster.value, known.self.number, stage_text(known.record.stage),
                                  known.is_removed ? "; removed from the cluster" : "");

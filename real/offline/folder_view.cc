@@ -10,6 +10,7 @@
 #include "core/node/member_order.h"
 #include "real/disk/store.h"
 #include "real/healing/outvoted.h"
+#include "real/offline/salvage.h"
 
 namespace pawl::real {
 namespace {
@@ -26,7 +27,7 @@ raft::Configuration first_members(const birth::Record& record) {
 
 }  // namespace
 
-std::expected<FolderView, Failure> look_into(const std::string& path) {
+std::expected<FolderView, Failure> look_into(const std::string& path, OnDamage on_damage) {
   const auto folder = Folder::look(path);
   if (!folder) return std::unexpected(folder.error());
   if (folder->is_new())
@@ -38,6 +39,15 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
   auto known = read_members_file(*text);
   if (!known) return no_data(fmt::format("{} is corrupt. {}", folder->path_of("members"), kDamageAdvice));
   auto boots = Store::look(*folder, known->groups);
+  std::string salvaged;
+  if (!boots && boots.error().exit_code == kExitDisk && on_damage == OnDamage::Salvage) {
+    if (auto intact = salvage_store(*folder, known->groups)) {
+      boots = std::move(intact->groups);
+      salvaged = std::move(intact->summary);
+    } else {
+      boots.error().what += fmt::format(". No part of {} can be saved: {}", path, intact.error().what);
+    }
+  }
   if (!boots) return std::unexpected(boots.error());
   const auto& founders = known->record.members;
   const bool is_founder = founders.empty() || std::ranges::find(founders, known->self) != founders.end();
@@ -48,7 +58,8 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
                   .member = is_founder ? node : later_member(node, number),
                   .groups = {},
                   .provenance = provenance_of(*folder),
-                  .rows_path = folder->rows_path()};
+                  .rows_path = folder->rows_path(),
+                  .salvaged = std::move(salvaged)};
   for (node::Boot& boot : *boots)
     view.groups.push_back(
         recovery::group_copy(std::move(boot), view.member, first_members(view.known.record)));

@@ -11,6 +11,7 @@
 
 #include "core/base/plural.h"
 #include "core/recovery/lost_writes.h"
+#include "core/recovery/salvaged_log.h"
 #include "real/base/clock.h"
 #include "real/disk/members_file.h"
 #include "real/offline/directory_values.h"
@@ -26,7 +27,8 @@ constexpr std::string_view kHowTo =
     "usage: pawld recover --into NEW-DIR [--members LIST] [--stale] [--skip COUNT] [--epoch N] [--storage S] "
     "DIR..., where each DIR is a surviving data directory of the old cluster\n"
     "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [one surviving node alone]\n"
-    "  --stale       the directories are backups, which may lack writes even if they cover a majority\n"
+    "  --stale       the directories are backups or damaged, and may lack writes even if they cover a "
+    "majority\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
     "  --storage S   back end of NEW-DIR: rocksdb or sqlite [that of the most up-to-date DIR]\n"
     "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]";
@@ -42,12 +44,14 @@ struct Sources {
   std::string left_out;
 };
 
-std::expected<Sources, Failure> look_into_all(const std::vector<std::string>& paths) {
+std::expected<Sources, Failure> look_into_all(const std::vector<std::string>& paths, OnDamage on_damage) {
   Sources sources;
   std::optional<Failure> first;
   for (const std::string& path : paths) {
-    auto view = look_into(path);
+    auto view = look_into(path, on_damage);
     if (view) {
+      if (!view->salvaged.empty())
+        sources.left_out += fmt::format("salvaged: {} is damaged; using {}\n", path, view->salvaged);
       sources.sound.push_back({path, *std::move(view)});
       continue;
     }
@@ -191,9 +195,12 @@ std::expected<Recovered, Failure> check_rebuilt(recovery::Result<Recovered> rebu
 }
 
 std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressReporter& progress) {
-  auto sources = look_into_all(recovery.from);
+  auto sources = look_into_all(recovery.from, recovery.is_stale ? OnDamage::Salvage : OnDamage::Fail);
   if (!sources) return std::unexpected(sources.error());
   if (const auto stranger = find_stranger(sources->sound)) return std::unexpected(*stranger);
+  for (Source& source : sources->sound)
+    for (const Source& other : sources->sound)
+      if (!source.view.salvaged.empty()) recovery::rank_salvaged(source.view.groups, other.view.groups);
   DirectoryValues values(DirectoryValues::directory_near(recovery.into));
   auto rebuilt = check_rebuilt(
       recovery::recover(take_survivors(sources->sound, values), rebuild_options(recovery), values), values);

@@ -28,7 +28,7 @@ struct MemoryFiles {
     files.at(write.segment).replace(write.offset, write.bytes.size(), write.bytes);
   }
 
-  std::expected<Recovered, Damage> recover() const {
+  SegmentFiles for_reading() const {
     SegmentFiles segments{.ids = {}, .segment_bytes = kSegmentBytes, .read = {}};
     for (const auto& [id, bytes] : files) segments.ids.push_back(id);
     segments.read = [this](SegmentId id, std::uint64_t offset,
@@ -37,8 +37,10 @@ struct MemoryFiles {
       if (offset + count > file.size()) return std::unexpected("the segment is too short");
       return file.substr(offset, count);
     };
-    return journal::recover(segments);
+    return segments;
   }
+
+  std::expected<Recovered, Damage> recover() const { return journal::recover(for_reading()); }
 
   void blank(const TornArea& torn) {
     const std::span<char> file(files.at(torn.segment));
