@@ -30,6 +30,20 @@ groups:
         annotations:
           summary: Disk writes hang.
 
+      - alert: PawlWritesRefused
+        expr: pawl_writes_refused == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The node refuses writes ({{ $labels.cause }}); `pawl health` gives the reason.
+
+      # Assumes one cluster for each job and namespace.
+      - alert: PawlClusterChanged
+        expr: count by (job, namespace) (count by (job, namespace, cluster_name) (last_over_time(pawl_cluster_info[1d]))) > 1
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster's name has changed within a day; unless it was restored on purpose, its data is gone.
+
       - alert: PawlCertificateExpiryImminent
         expr: pawl_tls_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         for: 1m

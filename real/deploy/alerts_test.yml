@@ -315,3 +315,32 @@ tests:
         exp_alerts:
           - exp_labels: {job: bad, severity: warning}
             exp_annotations: {summary: "No backup has been stored in the last 26 hours."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'pawl_writes_refused{instance="good",cause="not-serving"}', values: '0+0x10'}
+      - {series: 'pawl_writes_refused{instance="bad",cause="not-serving"}', values: '1+0x10'}
+    alert_rule_test:
+      - {alertname: PawlWritesRefused, eval_time: 0m}
+      - alertname: PawlWritesRefused
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: critical, cause: not-serving}
+            exp_annotations: {summary: "The node refuses writes (not-serving); `pawl health` gives the reason."}
+
+  # The nodes of `bad` are down for two hours, and come back at another address as another cluster.
+  - interval: 1h
+    input_series:
+      - {series: 'pawl_cluster_info{job="good",instance="a",cluster_name="one"}', values: '1+0x40'}
+      - {series: 'pawl_cluster_info{job="good",instance="b",cluster_name="one"}', values: '1+0x40'}
+      - {series: 'pawl_cluster_info{job="bad",instance="c",cluster_name="two"}', values: '1 1'}
+      - {series: 'pawl_cluster_info{job="bad",instance="d",cluster_name="three"}', values: '_ _ _ 1+0x37'}
+    alert_rule_test:
+      - {alertname: PawlClusterChanged, eval_time: 2h}
+      - alertname: PawlClusterChanged
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {job: bad, severity: critical}
+            exp_annotations:
+              summary: "The cluster's name has changed within a day; unless it was restored on purpose, its data is gone."
+      - {alertname: PawlClusterChanged, eval_time: 26h}

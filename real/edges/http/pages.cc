@@ -249,6 +249,30 @@ void add_suspensions(std::string& text, const NodeStatus& status) {
   for (const char* kind : recovery::kSuspensions) add(kind);
 }
 
+void add_cluster_name(std::string& text, const NodeStatus& status) {
+  constexpr std::string_view kName = "pawl_cluster_info";
+  add_head(text, kName, "gauge",
+           "Always 1; the label is the cluster's unique name, which a new bootstrap, restore or recovery "
+           "changes.");
+  if (!status.lineage.cluster.empty())
+    text += fmt::format("{}{{cluster_name=\"{}\"}} 1\n", kName, status.lineage.cluster);
+}
+
+/// A full or stalled disk and a missing leader have their own metrics.
+void add_write_refusals(std::string& text, const NodeStatus& status) {
+  constexpr std::string_view kName = "pawl_writes_refused";
+  add_head(text, kName, "gauge",
+           "1 while this node refuses the writes of all clients for this cause, otherwise 0.");
+  const auto add = [&](std::string_view cause, bool is_in_force) {
+    text += fmt::format("{}{{cause=\"{}\"}} {}\n", kName, cause, is_in_force ? 1 : 0);
+  };
+  // A node that waits to join, or to be readmitted, is not expected to serve yet.
+  const auto self = std::ranges::find(status.members, status.self, &MemberStatus::id);
+  const bool is_voter = self != status.members.end() && self->standing == Standing::Voter;
+  add("not-serving", is_voter && !status.lineage.waiting.empty());
+  add("keys-expired", expires_new_keys(status));
+}
+
 void add_members(std::string& text, const NodeStatus& status) {
   constexpr std::string_view kName = "pawl_member_connected";
   add_head(text, kName, "gauge", "1 if this node is connected to the member, otherwise 0.");
@@ -265,7 +289,9 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
   add_asks(text, meter);
   add_answers(text, meter);
   add_members(text, status);
+  add_cluster_name(text, status);
   add_suspensions(text, status);
+  add_write_refusals(text, status);
   add_lags(text, status);
   add_replication_lags(text, status);
   add_clock_offsets(text, status);

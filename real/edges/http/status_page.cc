@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "real/base/clock.h"
 #include "real/base/memory.h"
 #include "real/edges/http/process_metrics.h"
 #include "real/edges/http/ui/assets.h"
@@ -84,6 +85,10 @@ std::optional<Page> status_page_file(std::string_view path) {
   return Page{.type = content_type_of(path), .body = std::string(text)};
 }
 
+bool expires_new_keys(const NodeStatus& status) {
+  return status.keys_expired_to > (status.voters_clock != WallTime{} ? status.voters_clock : read_wall());
+}
+
 std::string status_document(const NodeStatus& status, const Meter& meter, Instant now, ServingPort port) {
   const Page ready = readiness(status, meter, now);
   const json document = {{"node", to_string(status.self.value)},
@@ -94,6 +99,8 @@ std::string status_document(const NodeStatus& status, const Meter& meter, Instan
                          {"not_ready", ready.status == 200 ? "" : ready.body},
                          {"disk_full", status.node.disk_is_full},
                          {"disk_stalled", status.node.disk_hangs},
+                         {"suspended", status.suspensions},
+                         {"keys_expired", expires_new_keys(status)},
                          {"changing_members", status.is_changing},
                          {"sequences", to_string(status.node.sequences)},
                          {"keys", to_string(status.node.store.keys)},

@@ -20,6 +20,9 @@ inline constexpr std::string_view kPageSecurityPolicy =
 /// The static file at /ui or below it.
 std::optional<Page> status_page_file(std::string_view path);
 
+/// After a restore on a clock that was ahead, even new UUIDv7 idempotency keys count as expired.
+bool expires_new_keys(const NodeStatus& status);
+
 enum class ServingPort : std::uint8_t { Http, Rest };
 
 /// JSON with integers as strings. It must never contain user data, because --http serves it to anyone.

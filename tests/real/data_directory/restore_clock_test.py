@@ -15,6 +15,7 @@ from support import BIN, ask, flag, probe, uuid7, wait_for, write
 
 AHEAD_S = 86400
 CAUSE = "restored or recovered on a clock that was ahead"
+REFUSED = 'pawl_writes_refused{cause="keys-expired"}'
 
 
 class RestoreClock(BackupTest):
@@ -47,6 +48,8 @@ class RestoreClock(BackupTest):
 
     def rebuilt(self, command, size, restore_ahead_s, nodes_ahead_s):
         cluster = self.cluster(size)
+        for node in cluster.nodes:
+            support.serve_metrics(node)
         first, began = cluster.nodes[0], time.time()
         self.pawld(command, "--into", first.data, "--members", flag(first, "--members"), *self.sources[command],
                    env=self.clock(restore_ahead_s))
@@ -86,6 +89,7 @@ class RestoreClock(BackupTest):
                 for text in *self.errors(node), self.warnings(node), self.pawl(node, "health"):
                     self.assert_names_time_and_cause(text)
                 if nodes_ahead_s == 0:
+                    self.assertEqual(support.metric(node, REFUSED), 1)
                     self.assertNotIn("use a new key", " ".join(self.errors(node)))
                     # On the machine with the wrong clock, only the voters' clocks show the problem.
                     self.assert_names_time_and_cause(self.warnings(node, AHEAD_S + 60))
@@ -94,6 +98,7 @@ class RestoreClock(BackupTest):
 
                 self.start(cluster, AHEAD_S + 1)
                 self.assertEqual(self.warnings(node, AHEAD_S + 1), "")
+                self.assertEqual(support.metric(node, REFUSED), 0)
                 self.assertEqual(ask(node, self.lost_write), "-KEYEXPIRED")
                 self.assertEqual(ask(node, f"DECRBY counter 1 KEY {uuid7(AHEAD_S + 1)}"), -2)
                 cluster.kill()

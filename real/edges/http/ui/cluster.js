@@ -58,6 +58,9 @@ export function healthOf(status) {
     status.not_ready && `Not ready: ${status.not_ready.trim()}.`,
     status.disk_full && "This node's disk is full.",
     status.disk_stalled && "This node's disk is stalled.",
+    status.suspended.length > 0 &&
+      `Suspended after a restore: ${status.suspended.join(", ")}. Run “pawl resume” for the remedies.`,
+    status.keys_expired && "Writes with UUIDv7 idempotency keys fail: the cluster was restored on a clock that was ahead.",
     status.changing_members && "A membership change is in progress.",
     ...status.limits.filter(isNearlyFull).map((limit) => `The limit ${flagOf(limit)} is ${percent(limit)} used.`),
   ].filter(Boolean).join(" ");
