@@ -74,6 +74,13 @@ Decision change(node::MemberOrder order, const raft::Raft& raft, const AddressBo
   if (is_changing(raft)) return wait_for_the_other_change();
   const raft::Configuration now = with_addresses(raft.members(), addresses);
   if (order.verb == Verb::Add && standing_of(now, order.node) == Standing::Guest) {
+    // A full cluster does not list the nodes that wait to join, so this comes first.
+    if (node::nodes_of(now).size() >= kNodesMax) {
+      return refuse(ErrorCode::InvalidArgument,
+                    fmt::format("a cluster has at most {} members: remove one first, and then add node {}; "
+                                "`pawl member replace` needs a free place too",
+                                kNodesMax, order.node.value));
+    }
     const auto guest = std::ranges::find(guests, order.node, &Guest::node);
     if (guest == guests.end()) {
       return refuse(

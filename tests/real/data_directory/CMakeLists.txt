@@ -33,6 +33,11 @@ add_test(NAME restore_clock_test
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/restore_clock_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(restore_clock_test PROPERTIES LABELS "real" TIMEOUT 600)
 quick_and_long(lost_files Long)
+quick_and_long(salvage Long)
+quick_and_long(recovery_monitoring Long)
+add_test(NAME full_cluster_campaign
+         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/full_cluster_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(full_cluster_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 quick_and_long(scheduled_backup Long)
 add_test(NAME unfinished_test
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/unfinished_test.py ${CMAKE_BINARY_DIR}/bin)
