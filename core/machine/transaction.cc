@@ -216,6 +216,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
   if (part != nullptr) {
     applying.own_revision = part->own_revision;
     applying.number_floor = part->number_floor;
+    applying.has_voted = !part->is_trial;
   }
   const bool is_trial = part != nullptr && part->is_trial;
   std::size_t response_bytes = 0;

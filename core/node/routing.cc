@@ -9,6 +9,7 @@
 #include "core/machine/roots.h"
 #include "core/machine/slot.h"
 #include "core/node/commit/coordinator.h"
+#include "core/node/level_too_low.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
@@ -124,6 +125,12 @@ void Node::route(FromClient& input, Work& work) {
   auto* query = std::get_if<machine::Query>(&input.content);
   if (query != nullptr ? std::holds_alternative<machine::StoreOperation>(*query)
                        : may_span_roots(std::get<machine::Request>(input.content))) {
+    // The groups get only the parts of a deletion, which need a lower level than the whole.
+    if (query == nullptr && level_ < kUndoLevel &&
+        commit::required_level(std::get<machine::Request>(input.content)) == kUndoLevel) {
+      work.effects.reply.emplace_back(input.client, std::unexpected(level_too_low(kUndoLevel)), kNobody);
+      return;
+    }
     coordinator_->begin(std::move(input), options_, level_);
     return pass_on_coordinator_output(work);
   }

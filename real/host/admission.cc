@@ -1,5 +1,6 @@
 #include "real/host/admission.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "core/base/member_id.h"
@@ -15,8 +16,8 @@ bool needs_higher_level(const node::Ask& content, const node::Node& node) {
   const bool spans_partitions =
       request != nullptr && node.group_count() > 1 && !machine::common_root(*request);
   const FeatureLevel level =
-      spans_partitions ? kStoreLevel
-                       : std::visit([](const auto& it) { return commit::required_level(it); }, content);
+      std::max(spans_partitions ? kStoreLevel : kBaseLevel,
+               std::visit([](const auto& it) { return commit::required_level(it); }, content));
   return level > kBaseLevel && level > node.highest_level();
 }
 

@@ -168,7 +168,7 @@ def bootstrap(count, programs, folder):
         cluster.kill()
         cluster.start()
         cluster.expect_next(1)
-        expect_level(cluster, 4)
+        expect_level(cluster, 5)
 
 
 def finalize(count, programs, folder):
@@ -183,20 +183,20 @@ def finalize(count, programs, folder):
             last.start()
         expect_level(cluster, 1)
         for _ in range(2):
-            cluster.expect("--timeout 60 upgrade finalize", 0, "feature level 4")
+            cluster.expect("--timeout 60 upgrade finalize", 0, "feature level 5")
         cluster.kill()
         cluster.start()
-        expect_level(cluster, 4)
+        expect_level(cluster, 5)
         require("restored" not in log_of(last), "finalizing made the data directory look like a restored copy")
         if count > 1:
             replace_disk(last)
             cluster.wait_until("health")
-            expect_level(cluster, 4)
+            expect_level(cluster, 5)
         cluster.expect_next(2)
         cluster.stop()
         subprocess.run([programs / "pawld", "recover", "--into", folder / "new", *(it.data for it in cluster.nodes)],
                        check=True, capture_output=True, timeout=60)
-        require("\nformat 10\n" in (folder / "new/identity").read_text(), "recovery lowered the feature level")
+        require("\nformat 11\n" in (folder / "new/identity").read_text(), "recovery lowered the feature level")
 
 
 def make_stories(programs, _):

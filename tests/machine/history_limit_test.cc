@@ -23,6 +23,7 @@ class HistoryLimit : public testing::Test {
   }
 
   store::StoreStory story;
+  FeatureLevel level = kCleanupLevel;
 
  private:
   std::vector<Outcome> entry(const std::vector<Request>& requests) {
@@ -32,7 +33,7 @@ class HistoryLimit : public testing::Test {
                          .now = story.now,
                          .wall = story.wall,
                          .retention = retention_,
-                         .rules = {.level = kCleanupLevel}},
+                         .rules = {.level = level}},
                         requests, outcomes);
     return outcomes;
   }
@@ -68,6 +69,39 @@ TEST_F(HistoryLimit, TheRecentHistoryDoesNotUndoARequestedCompaction) {
   const Outcome refused = read_at(timestamps[1]);
   EXPECT_TRUE(!refused && refused.error().code == ErrorCode::Compacted);
   EXPECT_TRUE(read_at(timestamps[2]));
+}
+
+TEST_F(HistoryLimit, ADeletionExceedsTheHistoryExactlyIfItCannotBeReadBack) {
+  level = kUndoLevel;
+  const auto fill_and_delete = [&] {
+    std::uint64_t before = 0;
+    for (const char* key : {"a", "b"}) {
+      const Outcome set =
+          run(operation({store::SetKeyRequest{.key = key, .value = Bytes("value"), .ttl_ms = 9000}}));
+      before = store::reply_as<store::WriteReply>(set.value())->timestamp;
+    }
+    const Outcome done = run(operation({store::DeleteRangeRequest{.start = "a"}}));
+    const bool is_readable =
+        story.machine.query(operation({store::ScanKeysRequest{.as_of = before}})).has_value();
+    return std::pair(*store::reply_as<store::DeleteRangeReply>(done.value()), is_readable);
+  };
+  const std::uint64_t bytes = fill_and_delete().first.history_bytes;
+  for (const std::uint64_t limit : {bytes, bytes - 1}) {
+    limit_history(limit);
+    const auto [reply, is_readable] = fill_and_delete();
+    EXPECT_EQ(reply.history_limit, limit);
+    EXPECT_EQ(reply.exceeds_history, limit < bytes);
+    EXPECT_EQ(is_readable, !reply.exceeds_history);
+  }
+}
+
+TEST_F(HistoryLimit, AnEntryOfLevel4RepliesToADeletionAsItsReleaseDid) {
+  limit_history(1);
+  ASSERT_TRUE(run(operation({store::SetKeyRequest{.key = "a"}})));
+  const Outcome done = run(operation({store::DeleteRangeRequest{.start = "a"}}));
+  const auto& reply = *store::reply_as<store::DeleteRangeReply>(done.value());
+  EXPECT_EQ(reply, (store::DeleteRangeReply{
+                       .deleted = 1, .revision = reply.revision, .timestamp = reply.timestamp}));
 }
 
 }  // namespace

@@ -109,7 +109,7 @@ TEST(Folder, AnotherFormatIsRefused) {
     std::string other = text;
     return other.replace(text.find("format 7"), 8, "format " + format);
   };
-  write_file(temporary / "d/identity", with_format("11"));
+  write_file(temporary / "d/identity", with_format("12"));
   expect_refused(temporary / "d", kSelf, kExitData, "use a newer pawld");
   write_file(temporary / "d/identity", with_format("1"));
   expect_refused(temporary / "d", kSelf, kExitData, "`pawld migrate`");

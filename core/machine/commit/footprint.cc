@@ -66,6 +66,8 @@ GroupId group_of_root(std::string_view root, std::uint64_t groups) {
 FeatureLevel level_of_step(const auto& step) {
   const auto* reserve = std::get_if<machine::SequenceReserve>(&step);
   if (reserve != nullptr && reserve->on_missing == machine::OnMissing::CreateOrAddToKey) return kStoreLevel;
+  const auto* range = store::request_as<store::DeleteRangeRequest>(step);
+  if (range != nullptr && range->within_history) return kUndoLevel;
   if (store::request_as<store::DeleteSpaceRequest>(step) != nullptr ||
       store::request_as<store::DeleteCounterRequest>(step) != nullptr ||
       store::request_as<store::ImportRequest>(step) != nullptr)
@@ -176,6 +178,9 @@ std::optional<GroupId> group_of(const machine::Query& query, std::uint64_t group
 FeatureLevel required_level(const machine::Request& request) {
   if (const auto* prepare = request_as<Prepare>(request); prepare != nullptr && prepare->part)
     return std::max(kStoreLevel, level_of_transaction(*prepare->part));
+  if (const auto* read = request_as<LoggedRead>(request);
+      read != nullptr && required_level(*read->query) == kUndoLevel)
+    return kUndoLevel;
   if (std::holds_alternative<machine::CommitOperation>(request.operation)) return kStoreLevel;
   if (is_in_memory_lock(request.operation)) return kIsolationLevel;
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
@@ -184,6 +189,7 @@ FeatureLevel required_level(const machine::Request& request) {
 
 FeatureLevel required_level(const machine::Query& query) {
   const auto* scan = store::request_as<store::ScanKeysRequest>(query);
+  if (scan != nullptr && scan->ttl_ago_ms) return kUndoLevel;
   if ((scan != nullptr && (scan->of_session || scan->during_import)) ||
       store::request_as<store::ValuesQuery>(query) != nullptr)
     return kCleanupLevel;

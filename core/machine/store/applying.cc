@@ -47,6 +47,8 @@ store::Writer StateMachine::writer(Applying& applying) {
   if (applying.timestamp == 0) applying.timestamp = keys_->next_timestamp(context.wall);
   // A part is tried before its timestamp is known, so a result must not depend on naming that timestamp.
   const bool can_name_timestamp = context.rules.level < kIsolationLevel || keys_->is_ephemeral();
+  const bool measures_deletions =
+      context.rules.level >= kUndoLevel && !applying.has_voted && !keys_->is_ephemeral();
   return {*keys_,
           {*keys_, sequences_, context.now, UINT64_MAX, context.rules.level < kIsolationLevel},
           locks_,
@@ -56,7 +58,8 @@ store::Writer StateMachine::writer(Applying& applying) {
           can_name_timestamp ? applying.timestamp : applying.own_revision,
           context.rules.level,
           applying.number_floor.value_or(keys_->number_floor()),
-          applying.numbers != nullptr};
+          applying.numbers != nullptr,
+          measures_deletions ? std::optional(context.retention.history_bytes) : std::nullopt};
 }
 
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {

@@ -24,6 +24,7 @@ void merge_entries(std::vector<KeyValue>& total, const std::vector<KeyValue>& pa
 void merge_pages(const ScanKeysRequest& scan, ScanKeysReply& total, const ScanKeysReply& part) {
   merge_entries(total.entries, part.entries);
   total.count += part.count;
+  total.has_ttls = total.has_ttls && part.has_ttls;
   total.revision = std::max(total.revision, part.revision);
   if (!part.next.empty() && (total.next.empty() || part.next < total.next)) total.next = part.next;
   std::size_t kept = 0;
@@ -40,11 +41,18 @@ void merge_pages(const ScanKeysRequest& scan, ScanKeysReply& total, const ScanKe
   total.entries.resize(kept);
 }
 
+/// The groups of a node share its history, and each group's limit is what the others leave. So the parts are
+/// sure to fit only if their sum is within every limit.
 void merge_deletions(DeleteRangeReply& total, const DeleteRangeReply& part) {
   merge_entries(total.previous, part.previous);
   total.deleted += part.deleted;
   total.revision = std::max(total.revision, part.revision);
   total.timestamp = std::max(total.timestamp, part.timestamp);
+  if (part.history_bytes == 0) return;
+  total.history_limit =
+      total.history_bytes == 0 ? part.history_limit : std::min(total.history_limit, part.history_limit);
+  total.history_bytes += part.history_bytes;
+  total.exceeds_history = total.history_bytes > total.history_limit;
 }
 
 void merge_spaces(SpaceReply& total, const SpaceReply& part) {

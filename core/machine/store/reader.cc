@@ -137,7 +137,10 @@ Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan)
   if (scan.of_session) return scan_session(reader, scan);
   const auto view = view_for(reader, scan);
   if (!view) return std::unexpected(view.error());
-  ScanKeysReply page{.revision = scan.ephemeral ? 0 : view->revision};
+  ScanKeysReply page{.revision = scan.ephemeral ? 0 : view->revision,
+                     .has_ttls = scan.ttl_ago_ms.has_value()};
+  const ClusterTime ttl_time{reader.now.ns -
+                             milliseconds(static_cast<std::int64_t>(scan.ttl_ago_ms.value_or(0))).ns};
   std::size_t bytes = 0;
   const KeyRange range = range_of(scan);
   Work& work = reader.keys.work();
@@ -154,6 +157,7 @@ Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan)
     std::optional<KeyValue> entry = found.entry(view->space, !scan.omit_values);
     lacks_value = !entry;
     if (lacks_value) return false;
+    if (page.has_ttls) entry->ttl_ms = ttl_of(*found.version, ttl_time);
     bytes += encoded_size(*entry);
     if (is_page_full(scan, page.entries.size(), bytes))
       page.next = key;

@@ -48,6 +48,8 @@ Valid validate_fields(const store::IncrementKeyRequest& increment) {
 }
 
 Valid validate_fields(const store::DeleteRangeRequest& range) {
+  if (range.within_history && range.ephemeral)
+    return invalid("ephemeral keys have no historical reads: omit within_history");
   if (!range.prefix.empty() || !range.start.empty() || !range.end.empty()) return {};
   return invalid("give a prefix, a start or an end; a start of one zero byte selects every key");
 }
@@ -62,6 +64,7 @@ Valid validate_fields(const store::ValuesQuery& query) { return store::validate_
 
 Valid validate_fields(const store::ScanKeysRequest& scan) {
   if (scan.as_of != 0 && scan.revision != 0) return invalid("give revision or as_of, not both");
+  if (scan.ttl_ago_ms && scan.of_session) return invalid("give ttl_ago_ms or of_session, not both");
   const bool is_plain = !store::spans_groups(scan.space) && scan.as_of == 0 && scan.revision == 0 &&
                         !scan.count && !scan.ephemeral;
   if (is_plain || (!scan.of_session && !scan.during_import)) return {};
@@ -91,6 +94,10 @@ Valid validate_store_step(const StoreOperation& operation, bool has_number) {
   const auto* scan = store::request_as<store::ScanKeysRequest>(operation);
   if (scan != nullptr && (scan->of_session || scan->during_import))
     return invalid("a step of a transaction cannot use of_session or during_import");
+  if (scan != nullptr && scan->ttl_ago_ms) return invalid("a step of a transaction cannot use ttl_ago_ms");
+  if (const auto* range = store::request_as<store::DeleteRangeRequest>(operation);
+      range != nullptr && range->within_history)
+    return invalid("a step of a transaction cannot use within_history");
   const auto* set = store::request_as<store::SetKeyRequest>(operation);
   if (set != nullptr && set->append_number && !has_number)
     return invalid("append_number requires an earlier step that takes a number from a sequence");
@@ -112,7 +119,7 @@ Valid validate_operation(const StoreOperation& operation, const RequestLimits& l
   if (store::is_stream_step(*operation.step)) return store::validate_stream_step(*operation.step);
   if (const auto* scan = store::as_catalog_scan(operation);
       scan != nullptr && scan->revision == 0 && scan->as_of == 0 && !scan->count && !scan->ephemeral &&
-      !scan->of_session && !scan->during_import)
+      !scan->of_session && !scan->during_import && !scan->ttl_ago_ms)
     return {};
   if (auto valid = validate_space(store::selection_of(*operation.step).space); !valid) return valid;
   if (auto valid = ranges::validate(*operation.step); !valid) return valid;

@@ -1,10 +1,12 @@
 #include "core/machine/store/writer.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/base/plural.h"
 #include "core/base/tunable.h"
 #include "core/machine/name_kinds.h"
 #include "core/machine/ranges/directory.h"
@@ -223,6 +225,15 @@ Result<WriteReply> execute(Writer& writer, const AppendKeyRequest& append) {
                      : update.put(Bytes(value), update.lifetime());
 }
 
+void compare_with_history(std::span<const Version* const> deleted, std::uint64_t limit,
+                          DeleteRangeReply& reply) {
+  if (deleted.empty()) return;
+  for (const Version* version : deleted) reply.history_bytes += deletion_memory(*version);
+  reply.history_limit = limit;
+  reply.exceeds_history = reply.history_bytes > limit;
+  PAWL_SOMETIMES("store.deletion-exceeds-the-history", reply.exceeds_history);
+}
+
 Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& request) {
   std::vector<const Version*> found;
   const Space& space = writer.keys.space(request.space);
@@ -236,6 +247,11 @@ Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& reque
     return true;
   });
   DeleteRangeReply reply{.deleted = found.size(), .revision = writer.keys.revision(request.space)};
+  if (writer.history_limit && !space.head().manual) compare_with_history(found, *writer.history_limit, reply);
+  if (request.within_history && reply.exceeds_history) {
+    work.charge(count);
+    return std::unexpected(history_exceeded(reply));
+  }
   if (request.return_previous)
     for (const Version* version : found) reply.previous.push_back(writer.reader.entry_of(*version));
   if (kResponseBytes.is_exceeded_by(encoded_size(reply))) {
@@ -330,6 +346,13 @@ void Writer::expire(const KeyName& name) {
 Error too_many_deletions() {
   return {ErrorCode::Exhausted,
           "nothing was deleted: the range has more than 100000 keys in one group; delete smaller ranges"};
+}
+
+Error history_exceeded(const DeleteRangeReply& reply) {
+  return {ErrorCode::Conflict,
+          "nothing was deleted: " + quantity(reply.deleted, "key") + " would take " +
+              std::to_string(reply.history_bytes) + " bytes in the history, which has room for " +
+              std::to_string(reply.history_limit) + ", so the deletion could not be undone"};
 }
 
 Error response_too_large() {

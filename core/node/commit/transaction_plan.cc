@@ -41,6 +41,15 @@ void insert_step(TransactionPlan::Part& part, machine::Branch branch, std::size_
   steps.insert(steps.begin() + (place - positions.begin()), step);
 }
 
+/// Only the coordinator knows the size of a whole deletion, so its parts do not carry `within_history`.
+machine::Step step_for_parts(const machine::Step& step) {
+  const auto* range = store::request_as<store::DeleteRangeRequest>(step);
+  if (range == nullptr || !range->within_history) return step;
+  store::DeleteRangeRequest plain = *range;
+  plain.within_history = false;
+  return store::operation({std::move(plain)});
+}
+
 /// A step on all groups has a result from each.
 void add_result(const machine::Step& step, const machine::StepAnswer& part, machine::StepAnswer& total) {
   const auto* earlier = std::get_if<machine::StoreResult>(&total);
@@ -87,7 +96,7 @@ TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups,
   for (const machine::Branch branch : machine::kBranches) {
     std::size_t position = 0;
     for (const machine::Step& step : steps_of(transaction_, branch))
-      add_step(branch, position++, step, cache);
+      add_step(branch, position++, is_single_ ? step_for_parts(step) : step, cache);
   }
 }
 
@@ -243,6 +252,12 @@ machine::Outcome TransactionPlan::outcome(const Votes& votes, std::uint64_t time
   machine::Outcome combined = combine(votes);
   if (!combined) return combined;
   auto& answers = std::get<machine::Transacted>(*combined).answers;
+  if (const auto* range =
+          is_single_ ? store::request_as<store::DeleteRangeRequest>(transaction_.steps.front()) : nullptr;
+      range != nullptr && range->within_history) {
+    const auto* reply = store::reply_as<store::DeleteRangeReply>(answers.front());
+    if (reply != nullptr && reply->exceeds_history) return std::unexpected(store::history_exceeded(*reply));
+  }
   std::size_t bytes = 0;
   for (std::size_t at = 0; at < answers.size(); ++at) {
     const auto* pending = std::get_if<machine::StoreResult>(&answers[at]);

@@ -15,6 +15,7 @@
 #include "core/machine/ranges/routing.h"
 #include "core/node/group/proposer.h"
 #include "core/node/group/value_loader.h"
+#include "core/node/level_too_low.h"
 
 namespace pawl::node {
 
@@ -41,10 +42,7 @@ void Admission::receive(FromClient& input, StepContext& ctx) {
   if (ctx.level < kSupportedLevel) {
     const FeatureLevel level =
         std::visit([](const auto& it) { return commit::required_level(it); }, input.content);
-    if (ctx.level < level)
-      return ctx.refuse(waiter, ErrorCode::Unsupported,
-                        "this operation needs feature level " + std::to_string(level) +
-                            ": upgrade every node, then run `pawl upgrade finalize`");
+    if (ctx.level < level) return ctx.respond(waiter, std::unexpected(level_too_low(level)));
   }
   const auto* request = std::get_if<machine::Request>(&input.content);
   if (const auto* operation =

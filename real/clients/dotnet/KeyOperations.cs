@@ -189,4 +189,7 @@ public sealed record DeleteRange()
 
     /// <summary>Returns what was stored before.</summary>
     public bool ReturnPrevious { get; init; }
+
+    /// <summary>Fails with Conflict if the deletion would exceed the history. Not in a transaction.</summary>
+    public bool WithinHistory { get; init; }
 }

@@ -59,7 +59,11 @@ public sealed record PawlNumberResult(long Number, ulong Revision, ulong Timesta
 public sealed record PawlScanPage(IReadOnlyList<PawlEntry> Entries, PawlBytes Next, ulong Revision, long Count);
 
 /// <summary>The number of deleted keys and, with ReturnPrevious, their entries.</summary>
-public sealed record PawlDeleteRangeResult(long Deleted, ulong Revision, IReadOnlyList<PawlEntry> Previous);
+public sealed record PawlDeleteRangeResult(long Deleted, ulong Revision, IReadOnlyList<PawlEntry> Previous)
+{
+    /// <summary>The keys may not fit in the history, so only an earlier backup is sure to have them.</summary>
+    public bool ExceedsHistory { get; init; }
+}
 
 /// <summary>A change of a key. After a deletion, Entry has only the key, revision and timestamp.</summary>
 public sealed record PawlEvent(bool Deleted, PawlEntry Entry, PawlEntry? Previous)

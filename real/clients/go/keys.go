@@ -130,6 +130,7 @@ type DeleteRangeOp struct {
 	Prefix, Start, End string `wire:",bytes"`
 	ReturnPrevious     bool
 	Ephemeral          bool
+	WithinHistory      bool // Fail with a conflict if the deletion would exceed the history. Not in a transaction.
 }
 
 // DeleteRangeResult is the result of a [DeleteRangeOp].
@@ -138,6 +139,8 @@ type DeleteRangeResult struct {
 	Revision  uint64
 	Timestamp uint64
 	Previous  []Entry
+	// The keys may not fit in the history, so only an earlier backup is sure to have them.
+	ExceedsHistory bool
 }
 
 func (GetOp) names() (string, string)         { return "get", "GET keys/{key}" }

@@ -24,6 +24,8 @@ struct Moment {
   std::optional<WallTime> clock{};
   /// The highest number of a sequential prefix that the group has deleted.
   std::uint64_t number_floor = 0;
+  /// From feature level 5 on: the size to which the entry trims the history.
+  std::optional<std::uint64_t> history_limit{};
 };
 
 }  // namespace pawl::sim::model

@@ -41,10 +41,16 @@ void use_defaults_for_the_model(Plan& plan) {
 }
 
 void draw_level(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
-  const bool is_old = has("level_2", cluster.level_2_percent(), choices);
-  const bool is_previous = !is_old && has("store_level_3", cluster.store_level_3_percent(), choices);
-  plan.options.raft.members.level = is_old ? kStoreLevel : is_previous ? kIsolationLevel : kSupportedLevel;
-  plan.upgrades = (is_old || is_previous) && has("upgrade", cluster.upgrade_percent(), choices);
+  FeatureLevel& level = plan.options.raft.members.level;
+  if (has("level_2", cluster.level_2_percent(), choices))
+    level = kStoreLevel;
+  else if (has("store_level_3", cluster.store_level_3_percent(), choices))
+    level = kIsolationLevel;
+  else if (has("store_level_4", cluster.store_level_4_percent(), choices))
+    level = kCleanupLevel;
+  else
+    level = kSupportedLevel;
+  plan.upgrades = level < kSupportedLevel && has("upgrade", cluster.upgrade_percent(), choices);
 }
 
 }  // namespace

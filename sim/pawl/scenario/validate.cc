@@ -94,8 +94,13 @@ Complaint check_store(const proto::Scenario& scenario, const Spot& top) {
     return refuse("cluster: disk_quota_bytes requires store scripts");
   if (!uses_store && (cluster.has_store_percent() || cluster.has_boundaries_percent()))
     return refuse("cluster: store_percent and boundaries_percent require store scripts");
-  if (cluster.has_upgrade_percent() && cluster.level_2_percent() == 0 && cluster.store_level_3_percent() == 0)
-    return refuse("cluster: upgrade_percent requires level_2_percent or store_level_3_percent");
+  if (cluster.has_upgrade_percent() && cluster.level_2_percent() == 0 &&
+      cluster.store_level_3_percent() == 0 && cluster.store_level_4_percent() == 0)
+    return refuse(
+        "cluster: upgrade_percent requires level_2_percent or store_level_3_percent or "
+        "store_level_4_percent");
+  if (!uses_store && cluster.has_store_level_4_percent())
+    return refuse("cluster: store_level_4_percent requires store scripts");
   if (!uses_store && cluster.has_store_level_3_percent())
     return refuse("cluster: store_level_3_percent requires store scripts");
   if (cluster.has_level_3_percent() && (uses_store || cluster.groups().max() > 1))

@@ -67,6 +67,7 @@ machine::Outcome read_keys(const StateView& view, const store::ScanKeysRequest& 
   if (scan.of_session)
     std::erase_if(found, [&](const KeyWrite* it) { return it->entry.session != scan.of_session; });
   store::ScanKeysReply page{.revision = at->revision, .count = scan.count ? found.size() : 0};
+  page.has_ttls = scan.ttl_ago_ms.has_value();
   const std::uint64_t limit = scan.limit == 0 ? tunable::value_of("limit.default-page-keys") : scan.limit;
   for (const KeyWrite* write : found) {
     if (page.entries.size() == limit) {
@@ -75,6 +76,11 @@ machine::Outcome read_keys(const StateView& view, const store::ScanKeysRequest& 
     }
     page.entries.push_back(write->entry);
     if (scan.omit_values) page.entries.back().value = {};
+    if (scan.ttl_ago_ms && write->expiry.at.ns != 0) {
+      const auto ago = milliseconds(static_cast<std::int64_t>(*scan.ttl_ago_ms));
+      page.entries.back().ttl_ms = static_cast<std::uint64_t>(
+          std::max<std::int64_t>((write->expiry.at - view.now + ago).ns / 1'000'000, 1));
+    }
   }
   return store::result({page});
 }

@@ -281,7 +281,12 @@ machine::Query StoreGenerator::read() {
       keys.during_import = chance("store.during_import", 30);
       return store::operation({keys});
     }
-    default: return chance("store.scans", 50) ? maybe_earlier(scan()) : maybe_earlier(get());
+    default: {
+      if (!chance("store.scans", 50)) return maybe_earlier(get());
+      store::ScanKeysRequest keys = scan();
+      if (chance("store.scans_ttls", 20)) keys.ttl_ago_ms = below("store.ttl_ago", 3) * 500;
+      return maybe_earlier(keys);
+    }
   }
 }
 

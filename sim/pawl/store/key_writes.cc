@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/marks.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/store/execution.h"
 
@@ -52,6 +53,15 @@ bool passes(const store::KeyValue& entry, const store::KeyCompare& compare) {
     case store::Target::Session: return by_text(entry.session.value_or(machine::Guard{}).lock);
     default: return entry.version != 0 && by_text(entry.value.view());
   }
+}
+
+/// The history keeps a deleted key's last version, and a version without a value for the deletion.
+std::uint64_t bytes_in_history(const KeyWrite& last) {
+  constexpr std::uint64_t kPerDeletion = 448;
+  constexpr std::uint64_t kPerLifetime = 192;
+  const std::uint64_t key = last.entry.key.size();
+  const bool has_lifetime = last.expiry.at.ns != 0 || last.entry.session;
+  return kPerDeletion + 2 * key + last.entry.value.size() + (has_lifetime ? kPerLifetime + key : 0);
 }
 
 }  // namespace
@@ -267,14 +277,22 @@ Outcome Execution::write(const store::AppendKeyRequest& append) {
 Outcome Execution::write(const store::DeleteRangeRequest& request) {
   touched_.push_back(keys_of(request));
   store::DeleteRangeReply reply{.revision = view({}).revision(request.space)};
+  const bool is_manual = objects_.compaction(request.space).manual.value_or(false);
   for (const KeyWrite* found : state_.keys.live(keys_of(request))) {
     Target it = target({request.space, found->entry.key});
+    if (const auto limit = moment(it.name).history_limit; limit && !is_manual) {
+      reply.history_limit = reply.history_bytes == 0 ? *limit : std::min(reply.history_limit, *limit);
+      reply.history_bytes += bytes_in_history(*found);
+    }
     std::ignore = put(it, std::nullopt);
     ++reply.deleted;
     reply.revision = it.reply.revision;
     reply.timestamp = it.reply.timestamp;
     if (request.return_previous) reply.previous.push_back(*it.before);
   }
+  reply.exceeds_history = reply.history_bytes > reply.history_limit;
+  PAWL_SOMETIMES("oracle.deletion-is-refused-for-its-size", request.within_history && reply.exceeds_history);
+  if (request.within_history && reply.exceeds_history) return failure(ErrorCode::Conflict);
   return store::result({reply});
 }
 

@@ -21,6 +21,18 @@ void allow_shorter_ttl(machine::Outcome& expected, const machine::Outcome& respo
   expected = store::result({reply});
 }
 
+/// The same for a scan.
+void allow_shorter_ttls(machine::Outcome& expected, const machine::Outcome& response) {
+  const auto* wanted = expected ? store::reply_as<store::ScanKeysReply>(*expected) : nullptr;
+  const auto* given = response ? store::reply_as<store::ScanKeysReply>(*response) : nullptr;
+  if (wanted == nullptr || given == nullptr || !wanted->has_ttls) return;
+  store::ScanKeysReply page = *wanted;
+  for (std::size_t at = 0; at < std::min(page.entries.size(), given->entries.size()); ++at)
+    if (given->entries[at].ttl_ms != 0)
+      page.entries[at].ttl_ms = std::min(page.entries[at].ttl_ms, given->entries[at].ttl_ms);
+  expected = store::result({page});
+}
+
 /// A scan that uses up its visits ends its page early.
 void allow_shorter_page(machine::Outcome& expected, const machine::Outcome& response) {
   const auto* wanted = expected ? store::reply_as<store::ScanKeysReply>(*expected) : nullptr;
@@ -57,6 +69,7 @@ struct ReadCheck {
     for (std::uint64_t serial = first;; ++serial) {
       machine::Outcome expected = model::StateView{state, serial, start.time}.read(query);
       allow_shorter_ttl(expected, response);
+      allow_shorter_ttls(expected, response);
       if (state.visits_max < kVisitsMax && may_use_up_visits(query)) allow_shorter_page(expected, response);
       if (model::matches(expected, response)) return {};
       if (serial == state.serial())

@@ -118,7 +118,9 @@ model::Moment SerialOrder::moment() const {
           .wall = context.wall,
           .outage = context.outage,
           .clock = replay(group_).clock(),
-          .number_floor = floors.contains(group_) ? floors.at(group_) : 0};
+          .number_floor = floors.contains(group_) ? floors.at(group_) : 0,
+          .history_limit = context.rules.level >= kUndoLevel ? std::optional(context.retention.history_bytes)
+                                                             : std::nullopt};
 }
 
 /// A token that is still to come has not ended: the refusal of its request is remembered.

@@ -159,6 +159,11 @@ void key_writer_script(PawlSession& me) {
     if (me.run().draws_boundaries && draw.chance("store.is_malformed", 15)) send_malformed_store_request(me);
     if (draw.chance("store.ends_timed_sequence", 4)) end_timed_sequence(me, draw);
     if (draw.chance("store.deletes_space", 5)) delete_space_or_prefix(me, draw);
+    if (draw.chance("store.deletes_within_history", 6)) {
+      auto deletion = request_for<store::DeleteRangeRequest>(draw.range());
+      deletion.within_history = true;
+      submit(me, draw, store::operation({deletion}));
+    }
     if (draw.chance("store.imports", 3)) import_space(me, draw);
     if (!draw.chance("store.compacts", 4)) {
       submit(me, draw, std::visit(alone, draw.write()));

@@ -57,7 +57,7 @@ internal sealed class ApiChecks(PawlClient client)
         }
         var scan = client.Scan(new() { Space = "binary", Limit = 1 }).ToBlockingEnumerable();
         Equal(true, scan.Select(entry => entry.Key).SequenceEqual(keys));
-        Equal(2, (await client.Execute(new DeleteRange { Space = "binary", Prefix = "." })).Deleted);
+        Equal(2, (await client.Execute(new DeleteRange { Space = "binary", Prefix = ".", WithinHistory = true })).Deleted);
     }
 
     private async Task KeyOptions()

@@ -46,7 +46,7 @@ class ClientTest(unittest.TestCase):
         for ttl in (3600, None):
             client.extend(b"k\xff", ttl, space="keys")
             self.assertEqual(bool(client.get(b"k\xff", space="keys").ttl_ms), bool(ttl))
-        self.assertEqual(client.delete_range("k", space="keys"), 1)
+        self.assertEqual(client.delete_range("k", space="keys", within_history=True), 1)
         client.compact("keys", client.get_space("keys").revision)
         with self.assertRaises(pawl.CompactedError) as caught, client.watch(space="keys", from_revision=first) as watch:
             next(watch)

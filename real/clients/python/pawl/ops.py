@@ -124,10 +124,14 @@ def scan_page(prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: 
 
 
 def delete_range(prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "",
-                 ephemeral: bool = False) -> Operation[int]:
-    """Deletes a prefix or range atomically, and returns the number of keys."""
+                 ephemeral: bool = False, within_history: bool = False) -> Operation[int]:
+    """Deletes a prefix or range atomically, and returns the number of keys.
+
+    With `within_history`, it fails with a conflict if the keys would not fit in the history. That is not allowed in a
+    transaction.
+    """
     return Operation("Store/DeleteRange", lambda reply: int(reply.deleted), prefix=prefix, start=start, end=end,
-                     space=space, ephemeral=ephemeral)
+                     space=space, ephemeral=ephemeral, within_history=within_history)
 
 
 def get_space(space: str = "", *, ephemeral: bool = False) -> Operation[Space]:

@@ -51,7 +51,7 @@ func TestKeyOperations(t *testing.T) {
 	equal(t, must(c.Set(ctx, task)).Key, key+"/07")
 	timestamp := must(c.Set(ctx, task)).Timestamp
 	equal(t, must(c.ScanPage(ctx, pawl.ScanOp{Prefix: key, PageSize: 1, Count: true})).Count, 2)
-	equal(t, must(c.DeleteRange(ctx, pawl.DeleteRangeOp{Prefix: key})).Deleted, 2)
+	equal(t, must(c.DeleteRange(ctx, pawl.DeleteRangeOp{Prefix: key, WithinHistory: true})).Deleted, 2)
 	equal(t, len(must(c.Scan(ctx, pawl.ScanOp{Prefix: key, PageSize: 1, AsOf: timestamp}).Collect())), 2)
 }
 
