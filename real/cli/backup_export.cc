@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/key_table.h"
+#include "core/recovery/lost_writes.h"
 #include "core/recovery/recovered_store.h"
 #include "real/backup/replay.h"
 #include "real/base/progress.h"
@@ -31,6 +33,12 @@ const Record* stored_record(const machine::Row& row) {
   return stored != nullptr && stored->record ? std::get_if<Record>(&stored->record->value) : nullptr;
 }
 
+/// The other keys of the streams' space belong to a partition, and begin with its {tag}.
+bool describes_a_stream(const machine::StoreRow& row) {
+  return row.space == store::kStreamSpace && store::if_live(row.version.get()) != nullptr &&
+         !row.version->key.starts_with('{');
+}
+
 /// What an export takes from the groups of a backup. It points into their rows.
 class BackupSelection {
  public:
@@ -47,10 +55,17 @@ class BackupSelection {
       if (const auto* head = stored_record<commit::SpaceHead>(row);
           head != nullptr && head->name == command_.space)
         earliest_ = std::max(earliest_, head->dropped_timestamp);
+      if (const auto* head = stored_record<commit::SpaceHead>(row);
+          head != nullptr && store::is_named_space(head->name) && !head->is_deleted)
+        omissions_.spaces.insert(head->name);
+      if (const auto* it = std::get_if<machine::StoreRow>(&row); it != nullptr && describes_a_stream(*it))
+        streams_.insert(it->version->key);
     }
+    omissions_.streams = streams_.size();
+    // A cluster of one node records no calendar, so the time of the backup also comes from its timestamps.
     latest_ = std::max(latest_, calendar);
     const auto age_us =
-        static_cast<std::int64_t>(command_.as_of == 0 ? 0 : calendar - std::min(calendar, command_.as_of));
+        static_cast<std::int64_t>(command_.as_of == 0 ? 0 : latest_ - std::min(latest_, command_.as_of));
     const ClusterTime then{state.time.ns - microseconds(age_us).ns};
     for (SelectedKey key : live_versions(state, command_.space, command_.as_of)) {
       key.ttl_ms = ttl_at(*key.version, then);
@@ -69,7 +84,7 @@ class BackupSelection {
                                      timestamp_text(earliest_))});
   }
 
-  std::expected<void, Failure> write(backup::ValueSpill& spill, ExportOutput& output) {
+  std::expected<void, Failure> write(backup::ValueSpill& spill, std::uint64_t mark, ExportOutput& output) {
     std::ranges::sort(keys_, {}, [](const SelectedKey& it) { return std::string_view(it.version->key); });
     std::ranges::sort(sequences_, {},
                       [](const SelectedSequence& it) { return std::string_view(it.sequence->name); });
@@ -80,10 +95,11 @@ class BackupSelection {
       output.add(ExportedKey{command_.space, version->key, store::start_of(*value, version->size()), ttl_ms,
                              session != nullptr ? session->lock : ""});
     }
-    for (const auto& [it, ttl_ms] : sequences_)
-      output.add(ExportedSequence{it->name, it->parameters, it->current, ttl_ms});
+    for (const auto& [it, ttl_ms] : sequences_) output.add(*it, mark, ttl_ms);
     return {};
   }
+
+  const ExportOmissions& omissions() const { return omissions_; }
 
  private:
   struct SelectedKey {
@@ -151,6 +167,9 @@ class BackupSelection {
   std::uint64_t latest_;
   std::vector<SelectedKey> keys_;
   std::vector<SelectedSequence> sequences_;
+  /// Every group has the settings of each stream.
+  std::set<std::string_view> streams_;
+  ExportOmissions omissions_;
 };
 
 /// Whether a transaction across groups is under way in it. The backup's own barrier has one hold.
@@ -159,7 +178,8 @@ bool has_open_transaction(const recovery::GroupState& state) {
   return std::ranges::count_if(state.rows, is_hold) > 1;
 }
 
-std::expected<void, Failure> write_from_backup(const ExportCommand& command, ExportOutput& output) {
+std::expected<ExportOmissions, Failure> write_from_backup(const ExportCommand& command,
+                                                          ExportOutput& output) {
   ProgressReporter progress("reading and verifying the backup",
                             [](std::string_view phase, std::int64_t elapsed) {
                               write_error(fmt::format("pawl: {} ({} s)\n", phase, elapsed));
@@ -176,8 +196,10 @@ std::expected<void, Failure> write_from_backup(const ExportCommand& command, Exp
   BackupSelection selection(command, static_cast<std::uint64_t>(began) * 1'000'000);
   for (const recovery::GroupState& state : replayed->states) selection.add_group(state);
   progress.finish();
-  if (auto covered = selection.check_time(); !covered) return covered;
-  return selection.write(spill, output);
+  if (auto covered = selection.check_time(); !covered) return std::unexpected(covered.error());
+  if (auto written = selection.write(spill, recovery::find_mark(replayed->states.front()), output); !written)
+    return std::unexpected(written.error());
+  return selection.omissions();
 }
 
 }  // namespace
@@ -185,7 +207,7 @@ std::expected<void, Failure> write_from_backup(const ExportCommand& command, Exp
 int export_from_backup(const ExportCommand& command) {
   ExportOutput output;
   const auto written = write_from_backup(command, output);
-  if (written) return output.finish();
+  if (written) return output.finish(*written, command.space);
   output.abandon();
   write_error(fmt::format("pawl: {}\n", written.error().what));
   return written.error().exit_code;

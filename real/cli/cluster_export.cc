@@ -2,18 +2,25 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "core/base/plural.h"
+#include "core/machine/sequences/sequence.h"
+#include "core/machine/store/catalog.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
+#include "core/recovery/lost_writes.h"
+#include "core/recovery/suspension.h"
 #include "core/wire/utf8.h"
+#include "real/base/clock.h"
 #include "real/cli/export_output.h"
 #include "real/cli/output.h"
 #include "real/cli/parallel_calls.h"
 #include "real/cli/render.h"
+#include "real/cli/suspended_sequences.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -33,7 +40,14 @@ class ClusterExport {
                       "it, take a backup and export with --from and --as-of\n",
                       quantity(unknown_ttl_count_, "key") + (unknown_ttl_count_ == 1 ? " has" : " have"),
                       unknown_ttl_count_ == 1 ? "it is" : "they are"));
-    const int code = output_.finish();
+    int code = output_.finish(find_omissions(), command_.space);
+    if (undecided_count_ > 0) {
+      write_error(fmt::format(
+          "pawl: left out {} without values left, which a restore may have suspended; telling needs the "
+          "read right on the space {}\n",
+          quantity(undecided_count_, "sequence"), recovery::kSuspensionSpace));
+      if (code == 0) code = 1;
+    }
     if (!lacks_sequences_) return code;
     write_error(
         "pawl: sequences may be missing, because gRPC cannot carry names that are not UTF-8; export with "
@@ -50,12 +64,10 @@ class ClusterExport {
     store::ScanKeysRequest scan{
         .space = command_.space, .prefix = command_.prefix, .limit = kPageSize, .as_of = command_.as_of};
     do {
-      const machine::Outcome outcome = call(store::operation({scan}));
+      const machine::Outcome outcome = read_page(scan);
       if (!outcome) return std::unexpected(outcome.error());
       const auto& page = *store::reply_as<store::ScanKeysReply>(*outcome);
-      const auto current = read_metadata(page.entries, &store::KeyValue::key);
-      if (!current) return std::unexpected(current.error());
-      for (std::size_t i = 0; i < page.entries.size(); ++i) add_key(page.entries[i], (*current)[i]);
+      if (auto added = add_keys(page); !added) return added;
       scan.start = page.next;
       // Later pages read the snapshot of the first.
       if (scan.as_of == 0) scan.revision = page.revision;
@@ -63,13 +75,43 @@ class ClusterExport {
     return {};
   }
 
-  void add_key(const store::KeyValue& entry, const std::optional<store::KeyValue>& current) {
-    const bool is_unchanged = current && !current->is_sequence && current->revision == entry.revision;
-    unknown_ttl_count_ += is_unchanged ? 0 : 1;
+  /// With the times to live as they stood at the exported instant, if the cluster can report them.
+  machine::Outcome read_page(store::ScanKeysRequest scan) {
+    if (scans_report_ttls_) {
+      const auto now =
+          static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(read_wall()), 0));
+      scan.ttl_ago_ms = command_.as_of == 0 ? 0 : (now - std::min(now, command_.as_of)) / 1000;
+      machine::Outcome outcome = call(store::operation({scan}));
+      if (outcome || outcome.error().code != ErrorCode::Unsupported) return outcome;
+      scans_report_ttls_ = false;
+      scan.ttl_ago_ms.reset();
+    }
+    return call(store::operation({scan}));
+  }
+
+  std::expected<void, Error> add_keys(const store::ScanKeysReply& page) {
+    if (page.has_ttls) {
+      for (const store::KeyValue& entry : page.entries) add_key(entry, entry.ttl_ms);
+      return {};
+    }
+    // Below feature level 5, only a key that has not changed since has a known time to live.
+    const auto entries = read_metadata(page.entries, &store::KeyValue::key);
+    if (!entries) return std::unexpected(entries.error());
+    for (std::size_t i = 0; i < page.entries.size(); ++i) {
+      const std::optional<store::KeyValue>& current = (*entries)[i];
+      const bool is_unchanged =
+          current && !current->is_sequence && current->revision == page.entries[i].revision;
+      unknown_ttl_count_ += is_unchanged ? 0 : 1;
+      add_key(page.entries[i], is_unchanged ? current->ttl_ms : 0);
+    }
+    return {};
+  }
+
+  void add_key(const store::KeyValue& entry, std::uint64_t ttl_ms) {
     output_.add(ExportedKey{.space = command_.space,
                             .key = entry.key,
                             .value = entry.value,
-                            .ttl_ms = is_unchanged ? current->ttl_ms : 0,
+                            .ttl_ms = ttl_ms,
                             .session = entry.session ? entry.session->lock : ""});
   }
 
@@ -79,6 +121,9 @@ class ClusterExport {
     // A prefix of keys can be too long for a sequence, or have control characters.
     if (!command_.space.empty() || !machine::validate(machine::Query{list})) return {};
     lacks_sequences_ = wire::to_utf8(list.prefix) != list.prefix;
+    // Before the listing, because the mark goes once the last sequence is resumed.
+    const auto mark = SuspendedSequences(session_, timeout_).read_mark();
+    if (!mark && mark.error().code != ErrorCode::PermissionDenied) return std::unexpected(mark.error());
     for (bool has_more = !lacks_sequences_; has_more && !output_.has_failed();) {
       const machine::Outcome outcome = call(list);
       if (!outcome) return std::unexpected(outcome.error());
@@ -91,14 +136,47 @@ class ClusterExport {
         // The node has replaced the bytes of a name that are not UTF-8, unless a sequence has this very name.
         const bool is_exact = !it.name.contains("\uFFFD") ||
                               (entry && entry->is_sequence && entry->create_revision == it.incarnation);
-        if (is_exact)
-          output_.add(ExportedSequence{it.name, it.parameters, it.current, entry ? entry->ttl_ms : 0});
+        if (is_exact && !mark && may_be_suspended(it))
+          ++undecided_count_;
+        else if (is_exact)
+          output_.add(it, mark.value_or(0), entry ? entry->ttl_ms : 0);
         lacks_sequences_ = lacks_sequences_ || !is_exact;
         list.after = is_exact ? std::optional(it.name) : std::nullopt;
       }
       has_more = page.more && !page.sequences.empty() && list.after;
     }
     return {};
+  }
+
+  /// A restore raises revisions at least to the first epoch.
+  static bool may_be_suspended(const machine::Sequence& it) {
+    return it.revision >> recovery::kEpochShift != 0 && !it.parameters.cycle &&
+           machine::values_left(it.parameters, it.current) == 0;
+  }
+
+  /// The export itself has succeeded, so a failure here only makes the note vaguer.
+  ExportOmissions find_omissions() {
+    ExportOmissions found;
+    if (output_.has_failed()) return found;
+    store::ScanKeysRequest scan{.space = store::kCatalogSpace, .limit = kPageSize};
+    do {
+      const machine::Outcome outcome = call(store::operation({scan}));
+      found.is_complete = outcome.has_value();
+      if (!outcome) break;
+      const auto& page = *store::reply_as<store::ScanKeysReply>(*outcome);
+      for (const store::KeyValue& it : page.entries) found.spaces.insert(it.key);
+      scan.start = page.next;
+    } while (!scan.start.empty());
+    store::ListStreamsRequest list;
+    do {
+      const machine::Outcome outcome = call(store::operation({list}));
+      found.is_complete = found.is_complete && outcome;
+      if (!outcome) break;
+      const auto& page = *store::reply_as<store::ListStreamsReply>(*outcome);
+      found.streams += page.streams.size();
+      list.start = page.next;
+    } while (!list.start.empty());
+    return found;
   }
 
   /// Only a read of one name, in the present, reports its time to live.
@@ -133,6 +211,9 @@ class ClusterExport {
   const ExportCommand& command_;
   ExportOutput output_;
   std::uint64_t unknown_ttl_count_ = 0;
+  /// Sequences that are either exhausted or suspended.
+  std::uint64_t undecided_count_ = 0;
+  bool scans_report_ttls_ = true;
   bool lacks_sequences_ = false;
 };
 

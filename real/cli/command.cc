@@ -112,6 +112,10 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       sorted.slots = std::to_string(kLockHoldersMax);
       continue;
     }
+    if (word.starts_with(kJoinedKeyOption) && usage.arguments.contains("--idempotency-key")) {
+      sorted.key = word.substr(kJoinedKeyOption.size());
+      continue;
+    }
     std::optional<std::string>* value = nullptr;
     if (word == "--initial" && may_create) value = &sorted.initial;
     if (word == "--restart" && alters) value = &sorted.restart;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/machine/sequences/sequence.h"
+#include "core/machine/store/decimal.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
 #include "core/wire/utf8.h"
@@ -26,6 +27,15 @@ void put_bytes(LineObject& object, const std::string& field, std::string_view by
     object[field + "_base64"] = absl::Base64Escape(std::string(bytes));
 }
 
+/// JavaScript and jq round larger numbers, but leave strings alone.
+void put_integer(LineObject& object, const char* field, std::int64_t number) {
+  constexpr std::int64_t kExactMax = std::int64_t{1} << 53U;
+  if (number >= -kExactMax && number <= kExactMax)
+    object[field] = number;
+  else
+    object[field] = std::to_string(number);
+}
+
 LineObject object_of(const ExportedKey& key) {
   LineObject object;
   if (!key.space.empty()) object["space"] = key.space;
@@ -40,11 +50,11 @@ LineObject object_of(const ExportedSequence& sequence) {
   const machine::SequenceParameters& parameters = sequence.parameters;
   LineObject object;
   put_bytes(object, "sequence", sequence.name);
-  object["current"] = sequence.current;
-  object["initial"] = parameters.initial;
-  object["increment"] = parameters.increment;
-  if (parameters.min) object["min"] = *parameters.min;
-  if (parameters.max) object["max"] = *parameters.max;
+  put_integer(object, "current", sequence.current);
+  put_integer(object, "initial", parameters.initial);
+  put_integer(object, "increment", parameters.increment);
+  if (parameters.min) put_integer(object, "min", *parameters.min);
+  if (parameters.max) put_integer(object, "max", *parameters.max);
   if (parameters.cycle) object["cycle"] = true;
   if (parameters.follows_clock) object["clock"] = true;
   if (sequence.ttl_ms != 0) object["ttl_ms"] = sequence.ttl_ms;
@@ -75,7 +85,10 @@ class LineFields {
     const nlohmann::json value = take(field);
     const bool is_too_large = value.is_number_unsigned() && value.get<std::uint64_t>() > INT64_MAX;
     if (value.is_number_integer() && !is_too_large) return value.get<std::int64_t>();
-    if (!value.is_discarded()) fail(field + " must be a signed 64-bit integer");
+    if (value.is_string())
+      if (const auto number = store::parse_integer(value.get_ref<const std::string&>())) return number;
+    if (!value.is_discarded())
+      fail(field + " must be a signed 64-bit integer, as a number or a string of digits");
     return std::nullopt;
   }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/plural.h"
+#include "core/recovery/suspension.h"
 #include "real/cli/output.h"
 
 namespace pawl::real::cli {
@@ -21,10 +22,24 @@ void ExportOutput::add(const Exported& item) {
   write_error(fmt::format("pawl: {} so far\n", counts()));
 }
 
-int ExportOutput::finish() {
+void ExportOutput::add(const machine::Sequence& sequence, std::uint64_t mark, std::uint64_t ttl_ms) {
+  const bool is_suspended = recovery::is_suspended(sequence, mark);
+  if (is_suspended) ++suspended_count_;
+  add(ExportedSequence{sequence.name, sequence.parameters,
+                       is_suspended ? sequence.parameters.initial : sequence.current, ttl_ms});
+}
+
+int ExportOutput::finish(const ExportOmissions& omissions, const std::string& space) {
   if (!has_failed()) flush();
-  if (!has_failed()) write_error(fmt::format("pawl: exported {}\n", counts()));
-  return exit_code_;
+  if (has_failed()) return exit_code_;
+  if (suspended_count_ > 0)
+    write_error(fmt::format(
+        "pawl: {} suspended after a restore, and exported with the last known value; later values may have "
+        "been issued\n",
+        quantity(suspended_count_, "sequence") + (suspended_count_ == 1 ? " is" : " are")));
+  write_error(omissions_text(omissions, space));
+  write_error(fmt::format("pawl: exported {}\n", counts()));
+  return 0;
 }
 
 void ExportOutput::abandon() const {

@@ -92,6 +92,12 @@ class Importer {
   const std::optional<Error>& error() const { return error_; }
 
  private:
+  struct SequenceWrite {
+    /// In `sequences_`.
+    std::size_t position = 0;
+    std::vector<machine::Step> steps;
+  };
+
   void import_keys() {
     std::vector<client::Content> requests;
     for (const auto& [line, key] : keys_)
@@ -131,8 +137,7 @@ class Importer {
     for (const auto& [line, sequence] : sequences_)
       lookups.emplace_back(machine::Query{machine::SequenceGet{sequence.name}});
     const std::vector<machine::Outcome> found = call_all(session_, std::move(lookups), timeout_);
-    std::vector<client::Content> writes;
-    std::vector<std::uint64_t> lines;
+    std::vector<SequenceWrite> writes;
     for (std::size_t i = 0; i < found.size(); ++i) {
       const auto& [line, sequence] = sequences_[i];
       if (!found[i] && found[i].error().code != ErrorCode::NotFound) {
@@ -140,25 +145,37 @@ class Importer {
         continue;
       }
       const machine::Sequence* existing = found[i] ? &std::get<machine::Found>(*found[i]).sequence : nullptr;
-      auto steps = plan_sequence_import(sequence, existing, *command_.skip);
+      auto steps = plan_sequence_import(sequence, existing, *command_.skip, read_wall());
       if (!steps) {
         refuse(line, steps.error());
       } else if (steps->empty() || command_.is_dry_run) {
         ++(steps->empty() ? counts_.sequences_kept : counts_.sequences_written);
       } else {
-        writes.emplace_back(
-            machine::Request{session_.make_key(), machine::Transaction{{}, *std::move(steps)}});
-        lines.push_back(line);
+        writes.push_back({i, *std::move(steps)});
       }
     }
-    if (error_) return;
-    const std::vector<machine::Outcome> outcomes = call_all(session_, std::move(writes), timeout_);
+    while (!error_ && !writes.empty()) writes = write_sequences(writes);
+  }
+
+  /// Returns the writes that must follow.
+  std::vector<SequenceWrite> write_sequences(const std::vector<SequenceWrite>& writes) {
+    std::vector<client::Content> requests;
+    requests.reserve(writes.size());
+    for (const SequenceWrite& it : writes)
+      requests.emplace_back(machine::Request{session_.make_key(), machine::Transaction{{}, it.steps}});
+    const std::vector<machine::Outcome> outcomes = call_all(session_, std::move(requests), timeout_);
+    std::vector<SequenceWrite> further;
     for (std::size_t i = 0; i < outcomes.size(); ++i) {
-      if (outcomes[i])
-        ++counts_.sequences_written;
+      const auto& [line, sequence] = sequences_[writes[i].position];
+      if (!outcomes[i])
+        fail(line, outcomes[i].error());
+      else if (auto step =
+                   plan_shortfall(sequence, *command_.skip, std::get<machine::Transacted>(*outcomes[i])))
+        further.push_back({writes[i].position, {*std::move(step)}});
       else
-        fail(lines[i], outcomes[i].error());
+        ++counts_.sequences_written;
     }
+    return further;
   }
 
   /// An error that concerns one name does not stop the import.

@@ -52,9 +52,9 @@ bool takes_value(const std::string& option, std::string_view help) {
 std::expected<void, std::string> refuse_option_as_key(const std::string& key) {
   if (!looks_like_option(key)) return {};
   return std::unexpected(
-      fmt::format("'{}' looks like an option, but would be the idempotency key: correct the option, or give "
-                  "a key before it",
-                  key));
+      fmt::format("'{0}' looks like an option, but would be the idempotency key: correct the option, give "
+                  "a key before it, or write {1}{0} if it is the key",
+                  key, kJoinedKeyOption));
 }
 
 std::expected<void, std::string> refuse_options_as_keys(std::span<const std::string> words) {

@@ -5,9 +5,13 @@
 #include <expected>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace pawl::real::cli {
+
+/// The only way to give a key that looks like an option.
+inline constexpr std::string_view kJoinedKeyOption = "--idempotency-key=";
 
 /// Fails if an idempotency key looks like an option: every run would return the result of the first.
 std::expected<void, std::string> refuse_option_as_key(const std::string& key);

@@ -21,6 +21,7 @@
 #include "real/cli/backup_command.h"
 #include "real/cli/backup_export.h"
 #include "real/cli/cluster_export.h"
+#include "real/cli/delete_range.h"
 #include "real/cli/etcd/command.h"
 #include "real/cli/groups.h"
 #include "real/cli/health.h"
@@ -97,6 +98,8 @@ int Runner::dispatch(const Command& command) {
     case Verb::Quit: return 0;
     case Verb::Access: return report(run_access_command(flags_, *command.access));
     case Verb::Store:
+      if (command.store->step.has_delete_range() && !transaction_)
+        return report(run_delete_range(session_, flags_, command));
       return report(run_store_command(session_, std::bind_front(&Runner::execute, this), flags_, command));
     case Verb::Watch: return report(run_key_watch(flags_, *command.store));
     case Verb::Run: return report(run_script_command(flags_, command, session_.make_key()));

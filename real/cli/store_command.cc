@@ -39,12 +39,18 @@ class StoreParser {
         accepts_options = false;
       } else if (word == "--follow" && store_->step.has_read_stream()) {
         store_->follow = true;
+      } else if (word == "--yes" && store_->step.has_delete_range() && !is_step_) {
+        store_->is_confirmed = true;
+      } else if (word == "--raw" && store_->step.has_append_stream() && !is_step_) {
+        store_->is_raw = true;
       } else if (auto taken = take_option(word, words); !taken) {
         return std::unexpected(taken.error());
       }
     }
     if (auto assigned = assign_positionals(); !assigned) return std::unexpected(assigned.error());
     if (auto valid = check_watch(); !valid) return std::unexpected(valid.error());
+    if (store_->is_raw && !store_->step.append_stream().values().empty())
+      return misuse("--raw is for records on standard input; those on the command line are always exact");
     if (store_->step.has_get() && !is_given("include_sequence")) {
       v1::GetKeyRequest& get = *store_->step.mutable_get();
       get.set_include_sequence(get.space().empty() && !get.ephemeral() && get.revision() == 0 &&

@@ -20,6 +20,10 @@ struct StoreCommand {
   std::uint64_t times = 0;
   /// `stream read` keeps waiting for records.
   bool follow = false;
+  /// `delete-range` does not ask before a deletion that cannot be undone.
+  bool is_confirmed = false;
+  /// `stream append` keeps every byte of each line of its input.
+  bool is_raw = false;
 };
 
 /// `words` are those after the command's name.

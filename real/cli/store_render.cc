@@ -196,6 +196,12 @@ std::string render_store_result(Format format, const v1::StepResult& result) {
     case v1::StepResult::kListRanges: return ranges_text(result.list_ranges());
     case v1::StepResult::kWrite: return write_text(result.write());
     case v1::StepResult::kScan: return page_text(result.scan());
+    case v1::StepResult::kDeleteRange: {
+      v1::DeleteRangeReply deletion = result.delete_range();
+      deletion.clear_history_bytes();
+      deletion.clear_history_limit();
+      return render_fields(deletion);
+    }
     case v1::StepResult::kCreateStream: return result.create_stream().created() ? "created\n" : "exists\n";
     case v1::StepResult::kDeleteStream: return result.delete_stream().deleted() ? "deleted\n" : "not found\n";
     case v1::StepResult::kDeleted: return result.deleted().deleted() ? "deleted\n" : "not found\n";

@@ -108,7 +108,7 @@ class StreamReader {
 };
 
 /// Reads standard input until `pending` has a complete line or, with `to_end`, all of it. False at the end.
-std::expected<bool, Error> read_lines(std::string& pending, bool to_end) {
+std::expected<bool, Error> read_lines(std::string& pending, bool to_end, bool is_raw) {
   std::string chunk(std::size_t{128} << 10U, '\0');
   while (to_end || !pending.contains('\n')) {
     if (pending.size() > store::kValueBytesMax)
@@ -120,7 +120,7 @@ std::expected<bool, Error> read_lines(std::string& pending, bool to_end) {
       return std::unexpected(Error{ErrorCode::InvalidArgument,
                                    std::string("cannot read standard input: ") + std::strerror(errno)});
     // An empty file from Windows can consist of a byte order mark.
-    if (count == 0 && trim_text_line(pending).empty()) pending.clear();
+    if (count == 0 && !is_raw && trim_text_line(pending).empty()) pending.clear();
     if (count == 0 && !pending.empty() && !pending.ends_with('\n')) pending += '\n';
     if (count == 0) return false;
     pending.append(chunk, 0, static_cast<std::size_t>(count));
@@ -140,22 +140,27 @@ std::expected<int, Error> run_append_lines(api::Session& session, const Execute&
   v1::Step step = command.store->step;
   v1::AppendStreamRequest& append = *step.mutable_append_stream();
   std::string pending;
+  const bool is_raw = command.store->is_raw;
   bool has_warned = false;
   // An empty input is sent too, and refused.
   for (bool is_first = true;; is_first = false) {
-    const auto has_more = read_lines(pending, command.key.has_value());
+    const auto has_more = read_lines(pending, command.key.has_value(), is_raw);
     if (!has_more) return std::unexpected(has_more.error());
     if (pending.empty() && !is_first) return 0;
-    if (is_first && is_wide_text(pending))
-      return std::unexpected(Error{ErrorCode::InvalidArgument,
-                                   "standard input is encoded as UTF-16 or UTF-32; save it as UTF-8"});
+    if (is_first && !is_raw && is_wide_text(pending))
+      return std::unexpected(Error{
+          ErrorCode::InvalidArgument,
+          "standard input is encoded as UTF-16 or UTF-32; save it as UTF-8, or give --raw for binary data"});
     append.clear_values();
     std::size_t start = 0;
-    for (std::size_t end = 0; (end = pending.find('\n', start)) != std::string::npos; start = end + 1)
-      append.add_values(std::string(trim_text_line(std::string_view(pending).substr(start, end - start))));
+    for (std::size_t end = 0; (end = pending.find('\n', start)) != std::string::npos; start = end + 1) {
+      const std::string_view line = std::string_view(pending).substr(start, end - start);
+      append.add_values(std::string(is_raw ? line : trim_text_line(line)));
+    }
     pending.erase(0, start);
     const auto has_carriage_return = [](const std::string& record) { return record.contains('\r'); };
-    if (std::ranges::any_of(append.values(), has_carriage_return) && !std::exchange(has_warned, true))
+    if (!is_raw && std::ranges::any_of(append.values(), has_carriage_return) &&
+        !std::exchange(has_warned, true))
       write_error("pawl: a record contains a carriage return; only LF and CRLF end a record\n");
     const machine::Outcome outcome = execute(machine::Request{command.key ? *command.key : session.make_key(),
                                                               store_operation_of(step), command.guard});

@@ -30,12 +30,14 @@ class SuspendedSequences {
   /// The first ones by name. If there is none, it ends the suspension.
   std::expected<std::vector<machine::Sequence>, Error> list(std::size_t limit);
 
+  /// The revision that tells a suspended sequence from an exhausted one; 0 if none is suspended.
+  std::expected<std::uint64_t, Error> read_mark();
+
  private:
   /// Gets the suspended sequences of one page, and returns whether to continue.
   using VisitPage = std::function<std::expected<bool, Error>(const std::vector<machine::Sequence>&)>;
 
   std::expected<void, Error> for_each_page(const VisitPage& visit);
-  std::expected<std::uint64_t, Error> read_mark();
   std::expected<machine::Transaction, Error> plan_restart(const std::string& name, std::int64_t next);
   machine::Outcome call(client::Content content);
 

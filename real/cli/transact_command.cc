@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/machine/store/operations.h"
 #include "core/wire/store_api.h"
+#include "real/cli/option_mistakes.h"
 #include "real/cli/store_command.h"
 #include "real/cli/store_fields.h"
 
@@ -42,16 +43,24 @@ bool take_word(Unread& words, std::string_view word) {
 
 /// From the end.
 std::expected<void, std::string> take_options(Unread& words, Command& command) {
-  for (; words.size() >= 2; words = words.first(words.size() - 2)) {
+  while (words.size() >= 2) {
+    if (words.back().starts_with(kJoinedKeyOption) && !command.key && std::ranges::count(words, "--") == 0) {
+      if (auto valid = require_utf8(words.back()); !valid) return valid;
+      command.key = words.back().substr(kJoinedKeyOption.size());
+      words = words.first(words.size() - 1);
+      continue;
+    }
     const std::string& option = words[words.size() - 2];
     const bool is_key = (option == "--key" || option == "--idempotency-key") && !command.key;
     if (!is_key && (option != "--guard" || command.guard)) break;
     if (auto valid = require_utf8(words.back()); !valid) return valid;
+    const std::string& value = words.back();
+    words = words.first(words.size() - 2);
     if (is_key) {
-      command.key = words.back();
+      command.key = value;
       continue;
     }
-    auto guard = read_guard(words.back());
+    auto guard = read_guard(value);
     if (!guard) return std::unexpected(guard.error());
     command.guard = *std::move(guard);
   }

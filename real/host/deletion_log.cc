@@ -15,18 +15,27 @@ bool is_known_sequence(const node::Node& node, const std::string& name) {
          node.group(commit::group_of_name(name, node.group_count())).machine().query(get);
 }
 
-/// How many keys or sequences a step or operation has deleted.
-std::uint64_t count_deleted(const auto& answer) {
-  if (const auto* range = store::reply_as<store::DeleteRangeReply>(answer)) return range->deleted;
+struct DeletionEffect {
+  /// Of keys, sequences or streams.
+  std::uint64_t count = 0;
+  bool exceeds_history = false;
+};
+
+DeletionEffect effect_of_step(const auto& answer) {
+  if (const auto* range = store::reply_as<store::DeleteRangeReply>(answer))
+    return {range->deleted, range->exceeds_history};
   const auto* write = store::reply_as<store::WriteReply>(answer);
-  return std::holds_alternative<machine::Deleted>(answer) || (write != nullptr && write->applied) ? 1 : 0;
+  const auto* stream = store::reply_as<store::DeleteStreamReply>(answer);
+  const bool has_deleted = std::holds_alternative<machine::Deleted>(answer) ||
+                           (write != nullptr && write->applied) || (stream != nullptr && stream->deleted);
+  return {has_deleted ? 1U : 0U};
 }
 
-std::uint64_t count_deleted_by(const Deletion& deletion, const machine::Answer& answer) {
+DeletionEffect effect_of_deletion(const Deletion& deletion, const machine::Answer& answer) {
   const auto* done = std::get_if<machine::Transacted>(&answer);
-  if (done == nullptr) return count_deleted(answer);
+  if (done == nullptr) return effect_of_step(answer);
   const bool has_run = done->branch == deletion.branch && deletion.position < done->answers.size();
-  return has_run ? count_deleted(done->answers[deletion.position]) : 0;
+  return has_run ? effect_of_step(done->answers[deletion.position]) : DeletionEffect{};
 }
 
 }  // namespace
@@ -44,6 +53,8 @@ void DeletionLog::find_in_step(const auto& step, Deletion deletion, std::vector<
     deletion.prefix = range->prefix;
     deletion.start = range->start;
     deletion.end = range->end;
+  } else if (const auto* stream = store::request_as<store::DeleteStreamRequest>(step)) {
+    deletion.stream = stream->stream;
   } else {
     return;
   }
@@ -64,16 +75,23 @@ void DeletionLog::write(const std::vector<Deletion>& deletions, const Caller& ca
   if (!outcome && certainty(outcome.error().code) == Certainty::DidNotHappen) return;
   const std::string_view user = caller.user.empty() ? std::string_view("(anonymous)") : caller.user;
   for (const Deletion& it : deletions) {
-    const std::uint64_t count = outcome ? count_deleted_by(it, *outcome) : 0;
-    if (outcome && count == 0) continue;
-    const auto suppressed = (it.sequence.empty() ? range_lines_ : sequence_lines_).take(now);
+    const DeletionEffect effect = outcome ? effect_of_deletion(it, *outcome) : DeletionEffect{};
+    if (outcome && effect.count == 0) continue;
+    LineBudget& lines = !it.stream.empty()    ? stream_lines_
+                        : it.sequence.empty() ? range_lines_
+                                              : sequence_lines_;
+    const auto suppressed = lines.take(now);
     if (!suppressed) continue;
     const std::string_view result = outcome ? "done" : name(outcome.error().code);
-    if (it.sequence.empty())
+    if (!it.stream.empty())
+      log_.info("stream deletion user={} client={} name={} result={} suppressed={}", user, caller.address,
+                it.stream, result, *suppressed);
+    else if (it.sequence.empty())
       log_.info(
           "range deletion user={} client={} space={} prefix={} start={} end={} keys={} result={} "
-          "suppressed={}",
-          user, caller.address, it.space, it.prefix, it.start, it.end, count, result, *suppressed);
+          "suppressed={} exceeds_history={}",
+          user, caller.address, it.space, it.prefix, it.start, it.end, effect.count, result, *suppressed,
+          effect.exceeds_history);
     else
       log_.info("sequence deletion user={} client={} name={} result={} suppressed={}", user, caller.address,
                 it.sequence, result, *suppressed);

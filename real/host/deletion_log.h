@@ -1,6 +1,6 @@
 #pragma once
-// Logs deletions of ranges and sequences, so that an operator can tell when they happened and undo them.
-// Belongs to the loop's thread.
+// Logs deletions of ranges, sequences and streams, so that an operator can tell when they happened and undo
+// them. Belongs to the loop's thread.
 
 #include <cstdint>
 #include <string>
@@ -18,8 +18,9 @@ struct Deletion {
   machine::Branch branch = machine::Branch::Then;
   /// Of its step in the branch.
   std::size_t position = 0;
-  /// Empty for a range.
+  /// Both are empty for a range.
   std::string sequence{};
+  std::string stream{};
   std::string space{};
   std::string prefix{};
   std::string start{};
@@ -48,6 +49,7 @@ class DeletionLog {
   // Apart, so that frequent deletions of counters do not hide that of a range.
   LineBudget range_lines_{kLinesPerSecond};
   LineBudget sequence_lines_{kLinesPerSecond};
+  LineBudget stream_lines_{kLinesPerSecond};
   LineBudget value_lines_{kLinesPerSecond};
 };
 

@@ -59,9 +59,15 @@ set_tests_properties(status_page_test dashboard_test alert_rules_test PROPERTIES
 
 set(export_import_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_import_test.py ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME export_import_test COMMAND ${export_import_test} Contents BadInput)
-add_test(NAME export_import_campaign COMMAND ${export_import_test} RoundTrip Limits)
+add_test(NAME export_import_campaign COMMAND ${export_import_test} RoundTrip Limits TimesToLive)
 set_tests_properties(export_import_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(export_import_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
+
+set(large_deletion_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/large_deletion_test.py ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME large_deletion_test COMMAND ${large_deletion_test} Quick)
+add_test(NAME large_deletion_campaign COMMAND ${large_deletion_test} Long)
+set_tests_properties(large_deletion_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(large_deletion_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 
 set(ranges_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/ranges_test.py ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME ranges_test COMMAND ${ranges_test} Quick)

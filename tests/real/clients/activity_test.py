@@ -134,6 +134,10 @@ class Activity(AccessTest):
             "range deletion user=root .* space=etcd .* start=e/ end=e0 keys=1": over_etcd,
             r"range deletion user=root .* space=\S*3 ":
                 lambda: root.pipeline("SELECT 3", "SET a 1", "SET b 1", "FLUSHDB", "SELECT 0"),
+            "stream deletion user=root .* name=by-cli result=done":
+                lambda: [self.pawl(f"stream {verb} by-cli") for verb in ("create", "delete")],
+            "stream deletion user=root .* name=by-rest result=done":
+                lambda: (self.pawl("stream create by-rest"), self.as_user("root", "DELETE /v1/streams/by-rest")),
             "sequence deletion user=root .* name=shop/by-cli ": lambda: self.pawl("delete-sequence shop/by-cli"),
             "sequence deletion user=root .* name=shop/by-del ": lambda: root.ask("DEL", "shop/by-del"),
             "sequence deletion user=root .* name=shop/by-script ":

@@ -1,5 +1,6 @@
 """The CLI's help, spellings and shell completion, and what it sends to a terminal."""
 
+import base64
 import json
 import os
 import pty
@@ -156,6 +157,9 @@ class OneNode(ClusterTest):
             f"run {script} -ephemeral": (0, "'-ephemeral' is taken as an argument"),
             "next-sequence n --idempotency-key -Xk3_a": (0, "^$"),
             "next-sequence n --create --idempotency-key k": (0, "^$"),
+            **{f"{command} --idempotency-key=-{key}": (0, "^$") for key, command in zip("abcdef", (
+                "next-sequence n", "--next-sequence n", "set k v", "lock joined", "transact next-sequence n",
+                f"run {script}"))},
             "set new -v --if-absent --ttl 1h": (0, "^$"),
             "set -- k -ttl": (0, "^$"),
             "stream append s x --key -a": (0, "^$"),
@@ -186,6 +190,14 @@ class OneNode(ClusterTest):
             self.assertRegex(errors, message)
             lines = self.cli(f"--format json stream read s{number}").splitlines()
             self.assertEqual([json.loads(line).get("value", "") for line in lines], records, text[:20])
+        for number, text in enumerate([mark + b"a\r\n\r\n\nb\r", mark, "\ufeffa\nb".encode("utf-16-le")]):
+            options = ["--idempotency-key", "raw"] if number == 0 else []
+            self.assertEqual(self.run_words(["stream", "append", f"raw{number}", "--raw", *options], text), (0, ""))
+            lines = map(json.loads, self.cli(f"--format json stream read raw{number}").splitlines())
+            records = [base64.b64decode(it["value_base64"]) if "value_base64" in it else it["value"].encode()
+                       for it in lines]
+            self.assertEqual(records, text.split(b"\n"))
+        self.assertEqual(self.run_words(["stream", "append", "raw0", "value", "--raw"], b"")[0], 64)
         self.cli("", script=mark + b"set a 1\r\n")
         self.assertEqual(self.cli("run -", script=mark + b"-- Comment\r\nreturn redis.call('get', 'a')\r\n"), "1\n")
         # A value is binary.

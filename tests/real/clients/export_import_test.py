@@ -112,7 +112,7 @@ class Contents(Transfer):
             self.redis.pipeline("DEL k2400", "SET k2401 new", "SET k9 new")
             rest, errors = export.communicate(timeout=60)
         self.assertEqual(keys_in(first + rest), old)
-        self.assertIn(b"2 keys have changed since the snapshot", errors)
+        self.assertNotIn(b"changed since the snapshot", errors)
 
     def test_binary_data_is_exact(self):
         self.redis.ask("MSET", *(word for key, value in BINARY.items() for word in (key, value[:1000])))
@@ -138,8 +138,8 @@ class Contents(Transfer):
         self.redis.pipeline("INCR app/rate", "EXPIRE app/rate 3600")
         exported, before = self.cli("export app/"), self.now()
         self.redis.ask("DEL", "app/timed", "app/owned")
-        self.assertIn(b"2 keys have changed", self.run_pawl(f"export app/ --as-of {before}").stderr)
-        for text in exported, self.cli(f"export app/ --as-of {before} --from {self.backup()}"):
+        later = [self.cli(f"export app/ --as-of {before} {source}") for source in ("", f"--from {self.backup()}")]
+        for text in exported, *later:
             owned, timed, rate = lines_of(text)
             self.assertEqual(owned, {"key": "app/owned", "value": "1", "session": "app/s"})
             self.redis.ask("DEL", "app/timed", "app/rate")
@@ -170,11 +170,69 @@ class Contents(Transfer):
         self.assertEqual(self.redis.ask("GET", "keyed"), b"x")
         self.assertEqual(self.load(file_of({"key": "up", "value": "1"}), "--overwrite", 1), {"refused": 1})
 
-    def test_an_import_ends_no_suspension(self):
-        self.redis.ask("INCR", "known")
+    def test_only_numbers_that_a_double_cannot_hold_are_strings(self):
+        edge = 1 << 53
+        starts = {"a": edge, "b": edge + 1, "c": -edge, "d": -edge - 1, "e": (1 << 63) - 2}
+        self.redis.pipeline(*(f"SEQ.CREATE {name} INITIAL {start}" for name, start in starts.items()),
+                            f"SEQ.CREATE f INCREMENT {edge + 1} MIN {-edge - 1} MAX {4 * edge + 1}")
+        for source in [], ["--from", self.backup()]:
+            exported = self.cli(["export", "", *source])
+            *lines, bounded = lines_of(exported)
+            self.assertEqual([it["current"] for it in lines],
+                             [start if abs(start) <= edge else str(start) for start in starts.values()])
+            self.assertEqual(bounded, {"sequence": "f", "current": 0, "initial": 0, "increment": str(edge + 1),
+                                       "min": str(-edge - 1), "max": str(4 * edge + 1)})
+        through_doubles = [json.loads(it, parse_int=lambda text: int(float(text))) for it in exported.splitlines()]
+        as_numbers = [it | {"current": int(it["current"])} for it in lines_of(exported)]
+        as_strings = [it | {"current": str(it["current"])} for it in lines_of(exported)]
+        for lines in through_doubles, as_numbers, as_strings:
+            self.redis.ask("DEL", *starts, "f")
+            self.assertEqual(self.load(file_of(*lines), "--skip 0"), {"sequences_written": 6})
+            self.assertEqual(self.cli(["export", ""]), exported)
+
+    def test_timestamp_sequences_jump(self):
+        minute = 60_000_000
+        for name, ahead, is_recreated in ("gone", 10 * minute, False), ("back", 10 * minute, True), ("plain", 1, False):
+            with self.subTest(name):
+                self.redis.ask("TS.NEXT", name)
+                self.cli(f"reserve-sequence {name} {ahead}")
+                exported = self.cli(f"export {name}")
+                self.cli(f"reserve-sequence {name} {minute}")
+                last = int(self.redis.ask("GET", name))
+                self.redis.pipeline(f"DEL {name}", *[f"TS.NEXT {name}"] * is_recreated)
+                self.assertEqual(self.load(exported, f"--skip {minute}"), {"sequences_written": 1})
+                self.assertEqual(self.load(exported, f"--skip {minute}"), {"sequences_kept": 1})
+                self.assertTrue(last < self.redis.ask("TS.NEXT", name) < last + 5 * minute)
+
+    def test_an_export_says_what_it_leaves_out(self):
+        self.cli("", b"set k 1\nset k 1 --space app\nset k 1 --space other\nstream create a\nstream create b\n"
+                     b"stream append a record\nstream create gone\nstream delete gone\n")
+        self.redis.pipeline("SELECT 2", "SET k 1", "SELECT 0")
+        for source in "", f"--from {self.backup()}":
+            for option, note in (("", r"3 other spaces \(app, other, pawl.redis.2\)"),
+                                 ("--space app", r"the default space and all sequences; 2 other spaces \(other, ")):
+                self.assertRegex(self.run_pawl(f"export k {option} {source}").stderr.decode(),
+                                 f"not exported: {note}.*; 2 streams; any locks")
+
+    def restore(self):
         backup, restored = self.backup(), self.directory() / "restored"
         subprocess.run([BIN / "pawld", "restore", "--into", restored, backup], check=True, capture_output=True)
         self.node = self.start(1, lambda cluster: use_directory(cluster.nodes[0], restored)).nodes[0]
+
+    def test_a_suspended_sequence_has_its_last_known_value(self):
+        self.redis.pipeline("SEQ.CREATE down INCREMENT -1", "INCR down", "SEQ.CREATE full MAX 2", "INCRBY full 2",
+                            "INCRBY resumed 7", "INCRBY up 40")
+        self.restore()
+        self.cli("resume sequence resumed 100")
+        for source in [], ["--from", self.backup()]:
+            done = self.run_pawl(["export", "", *source])
+            self.assertEqual({it["sequence"]: it["current"] for it in lines_of(done.stdout)},
+                             {"down": -1, "full": 2, "resumed": 99, "up": 40})
+            self.assertIn(b"2 sequences are suspended", done.stderr)
+
+    def test_an_import_ends_no_suspension(self):
+        self.redis.ask("INCR", "known")
+        self.restore()
         text = file_of({"sequence": "known", "current": 500}, {"sequence": "new", "current": 500})
         self.assertEqual(self.load(text, "--skip 10", 1), {"sequences_kept": 1, "refused": 1})
         self.cli("next-sequence known", code=1)
@@ -184,6 +242,36 @@ class Contents(Transfer):
 def use_directory(node, directory):
     node.command[node.command.index("--data") + 1] = str(directory)
     return []
+
+
+class TimesToLive(Transfer):
+    def setUp(self):
+        pass
+
+    def test_a_key_that_has_expired_since_has_the_time_that_it_had_left(self):
+        for size, groups in (1, "1"), (1, "4"), (3, "4"):
+            self.node = self.start(size, lambda _: ["--groups", groups]).nodes[0]
+            spaces = "", "named", "ranged:spread"
+            for space in spaces:
+                self.cli(f"set k v --ttl 8s --space={space}")
+            before = self.now()
+            wait_for(lambda: not any(self.cli(f"scan k --space={it}") for it in spaces), "the keys do not expire", 60)
+            for source in "", f"--from {self.backup()}":
+                for space in spaces:
+                    with self.subTest(size=size, groups=groups, source=source, space=space):
+                        [line] = lines_of(self.cli(f"export k --space={space} --as-of {before} {source}"))
+                        # Counted from the export, it would be 1.
+                        self.assertGreater(line["ttl_ms"], 1000)
+
+    def test_level_4_knows_only_those_of_unchanged_keys(self):
+        for groups in "1", "4":
+            self.node = self.start(1, lambda _: ["--groups", groups, "--bootstrap-level", "4"]).nodes[0]
+            self.cli("", b"set k1 v --ttl 1h\nset k2 v --ttl 1h\n")
+            before = self.now()
+            self.cli("delete k1")
+            done = self.run_pawl(f"export k --as-of {before}")
+            self.assertEqual(["ttl_ms" in it for it in lines_of(done.stdout)], [False, True])
+            self.assertIn(b"1 key has changed since the snapshot", done.stderr)
 
 
 class BadInput(Transfer):
@@ -204,6 +292,8 @@ class BadInput(Transfer):
                 (b'{"sequence":"s"}', "current value is missing"),
                 (b'{"sequence":"s","current":1e18}', "64-bit integer"),
                 (b'{"sequence":"s","current":9223372036854775808}', "64-bit integer"),
+                *((b'{"sequence":"s","current":"%s"}' % text, "64-bit integer")
+                  for text in (b"9223372036854775808", b"", b"1e3", b" 1", b"1x")),
                 (b'{"sequence":"s","current":1,"increment":0}', "increment"),
                 (b'{"sequence":"s","current":9,"max":5}', "bounds"),
                 ('{"key":"a"}'.encode("utf-16"), "UTF-16"), (b"pawl-backup 1", "this is a backup")):
