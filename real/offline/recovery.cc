@@ -13,6 +13,7 @@
 
 #include "core/base/plural.h"
 #include "core/recovery/lost_writes.h"
+#include "core/recovery/salvaged_log.h"
 #include "real/base/clock.h"
 #include "real/base/duration_text.h"
 #include "real/disk/members_file.h"
@@ -29,7 +30,8 @@ constexpr std::string_view kHowTo =
     "usage: pawld recover --into NEW-DIR [--members LIST] [--stale] [--skip COUNT] [--epoch N] [--storage S] "
     "[--longest-lease D] DIR..., where each DIR is a surviving data directory of the old cluster\n"
     "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [one surviving node alone]\n"
-    "  --stale       the directories are backups, which may lack writes even if they cover a majority\n"
+    "  --stale       the directories are backups or damaged, and may lack writes even if they cover a "
+    "majority\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
     "  --storage S   back end of NEW-DIR: rocksdb or sqlite [that of the most up-to-date DIR]\n"
     "  --longest-lease D  suspend locks for this long, such as 10m, because lost grants may still run [24h]\n"
@@ -48,12 +50,14 @@ struct Sources {
   std::string left_out;
 };
 
-std::expected<Sources, Failure> look_into_all(const std::vector<std::string>& paths) {
+std::expected<Sources, Failure> look_into_all(const std::vector<std::string>& paths, OnDamage on_damage) {
   Sources sources;
   std::optional<Failure> first;
   for (const std::string& path : paths) {
-    auto view = look_into(path);
+    auto view = look_into(path, on_damage);
     if (view) {
+      if (!view->salvaged.empty())
+        sources.left_out += fmt::format("salvaged: {} is damaged; using {}\n", path, view->salvaged);
       sources.sound.push_back({path, *std::move(view)});
       continue;
     }
@@ -222,9 +226,12 @@ std::expected<Recovered, Failure> check_rebuilt(recovery::Result<Recovered> rebu
 }
 
 std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressReporter& progress) {
-  auto sources = look_into_all(recovery.from);
+  auto sources = look_into_all(recovery.from, recovery.is_stale ? OnDamage::Salvage : OnDamage::Fail);
   if (!sources) return std::unexpected(sources.error());
   if (const auto stranger = find_stranger(sources->sound)) return std::unexpected(*stranger);
+  for (Source& source : sources->sound)
+    for (const Source& other : sources->sound)
+      if (!source.view.salvaged.empty()) recovery::rank_salvaged(source.view.groups, other.view.groups);
   DirectoryValues values(DirectoryValues::directory_near(recovery.into));
   const recovery::RebuildOptions options = rebuild_options(recovery, last_write_in(sources->sound));
   auto rebuilt =
