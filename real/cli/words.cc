@@ -1,6 +1,5 @@
 #include "real/cli/words.h"
 
-#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include <charconv>
@@ -53,16 +52,6 @@ std::expected<std::int64_t, std::string> parse_number(std::string_view what, std
   if (error == std::errc{} && stop == digits.data() + digits.size()) return number;
   return std::unexpected(
       fmt::format("{} is '{}': expected an integer from {} to {}", what, text, INT64_MIN, INT64_MAX));
-}
-
-std::optional<Duration> parse_duration(const std::string& text) {
-  absl::Duration duration;
-  if (text.ends_with('d'))
-    duration = absl::Hours(24) * parse_number("", text.substr(0, text.size() - 1)).value_or(-1);
-  else if (!absl::ParseDuration(text, &duration))
-    return std::nullopt;
-  if (duration < absl::ZeroDuration() || duration > absl::Hours(24) * 73050) return std::nullopt;
-  return nanoseconds(absl::ToInt64Nanoseconds(duration));
 }
 
 std::int64_t whole_milliseconds(Duration duration) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "real/base/duration_text.h"
 
 namespace pawl::real::cli {
 
@@ -21,8 +22,6 @@ std::expected<void, std::string> require_utf8(const std::string& word);
 /// Reads a whole number in the range of int64. `what` names it in the error.
 std::expected<std::int64_t, std::string> parse_number(std::string_view what, std::string_view text);
 
-/// Reads a duration with a unit, as in 500ms, 1h30m or 7d. None if it is negative or above 200 years.
-std::optional<Duration> parse_duration(const std::string& text);
 /// Rounded up.
 std::int64_t whole_milliseconds(Duration duration);
 
