@@ -39,6 +39,7 @@ add_test(NAME full_cluster_campaign
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/full_cluster_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(full_cluster_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 quick_and_long(scheduled_backup Long)
+quick_and_long(offline_faults Long)
 quick_and_long(takeover Long)
 quick_and_long(unknown_writes Long)
 add_test(NAME unfinished_test
