@@ -25,6 +25,7 @@ constexpr auto kOptionSubjects = std::to_array<OptionSubject>({
      "--out --no-evidence --report --json --junit --marks --marks-out --save --save-choices --save-sparse "
      "--history --story --log-stderr --log-net-send --log-net-recv"},
     {"Worker processes", "--jobs --step-timeout --in-process"},
+    {"Faults at sites", "--each-site --site-faults --site-visits --site-depth --site-filter --at-site"},
     {"Real servers and external nodes", "--cpus --file-system --keep --stall-permille"},
     {"External nodes",
      "-w,--workload --bin --nodes -n,--node --node-count --time-limit --rate --concurrency --latency "
@@ -42,6 +43,8 @@ struct VerbExample {
 constexpr auto kVerbExamples = std::to_array<VerbExample>({
     {"run", "crashes.textproto --runs 100 --jobs 4 --stop --minimize"},
     {"run", "--workload lin-kv --runs 20 -- python3 kv.py", "--bin"},
+    {"run", "etcd.textproto --each-site --nemesis none", "--each-site"},
+    {"sites", "etcd.textproto"},
     {"init", "--client postgres -- postgres -D db"},
     {"init", "etcd"},
     {"replay", "crashes.textproto --seed 9"},

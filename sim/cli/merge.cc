@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "sim/cli/complain.h"
@@ -30,7 +31,7 @@ struct CampaignPart {
 
 /// Why two results cannot be parts of one campaign; empty if they can.
 std::string conflict_between(const CampaignReport& a, const CampaignReport& b) {
-  if (a.scenario_hash != b.scenario_hash) return "the scenario files differ";
+  if (a.scenario_hash != b.scenario_hash) return "the scenario files differ, or the options of --each-site";
   if (a.invocation.oracles_off != b.invocation.oracles_off) return "--oracles-off differs";
   if (!a.shard && !b.shard)
     return a.sum.first_seed <= b.sum.last_seed && b.sum.first_seed <= a.sum.last_seed ? "their seeds overlap"
@@ -125,7 +126,7 @@ CampaignReport merged_report(const std::vector<CampaignPart>& parts) {
     merged.was_interrupted = merged.was_interrupted || report.was_interrupted;
     merged.bad_runs.insert(merged.bad_runs.end(), report.bad_runs.begin(), report.bad_runs.end());
   }
-  std::ranges::sort(merged.bad_runs, {}, &BadRun::seed);
+  std::ranges::sort(merged.bad_runs, {}, [](const BadRun& run) { return std::tie(run.seed, run.at_site); });
   std::size_t violations = 0;
   std::size_t others = 0;
   std::erase_if(merged.bad_runs, [&](const BadRun& run) {
@@ -146,7 +147,7 @@ void print_merged(std::FILE* out, const CampaignReport& report) {
     result.seed = run.seed;
     result.violation = run.violation;
     result.unknown = run.unknown;
-    fmt::print(out, "{}", verdict_text(report.invocation, result));
+    fmt::print(out, "{}", verdict_text(invocation_of(run, report.invocation), result));
   }
   if (left != 0) fmt::print(out, "... and {} more\n", left);
   fmt::print(out, "{}", summary_text(report.invocation.scenario, report.sum, report.cost));

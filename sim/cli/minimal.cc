@@ -80,6 +80,7 @@ ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found
   invocation.scenario = file.string();
   invocation.choices.clear();
   invocation.arguments.clear();
+  invocation.at_site.clear();
   RunSettings smallest;
   smallest.choices = &minimized->smallest.choices;
   smallest.oracles_off = run.invocation.oracles_off;

@@ -33,7 +33,8 @@ BadRun read_bad_run(const json& in) {
              .violation = {},
              .unknown = in.value("unknown", ""),
              .thin = in.value("thin", ""),
-             .evidence = in.value("evidence", "")};
+             .evidence = in.value("evidence", ""),
+             .at_site = in.value("at_site", "")};
   if (in.contains("oracle"))
     run.violation = Violation{.oracle = in.at("oracle").get<std::string>(),
                               .detail = in.at("detail").get<std::string>(),

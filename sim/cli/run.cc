@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sim/cli/complain.h"
+#include "sim/cli/each_site.h"
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/minimal.h"
@@ -23,6 +24,7 @@
 #include "sim/cli/verdict.h"
 #include "sim/run/determinism.h"
 #include "sim/run/results.h"
+#include "sim/run/site_faults.h"
 
 namespace pawl::sim {
 namespace {
@@ -56,6 +58,7 @@ struct AskedToRun {
   std::string shard;
   std::uint64_t rerun_every = 50;
   Isolation isolation;
+  EachSiteRequest each_site;
 };
 
 /// Parses I/N. Shard 0 is shard N, so that jobs may count from 0 or from 1.
@@ -90,12 +93,13 @@ class Campaign {
  public:
   Campaign(const AskedToRun& asked, const ScenarioFile& scenario,
            std::optional<std::chrono::nanoseconds> time)
-      : asked_(asked), scenario_(scenario), time_(time), bar_({own_seeds(asked, scenario).run_count, time}) {
+      : asked_(asked), scenario_(scenario), time_(time) {
     report_.invocation = {asked.program, scenario.path, asked.campaign.oracles_off, {}, scenario.arguments};
     if (const auto shard = parse_shard(asked.shard))
       report_.shard = Shard{shard->index, shard->count, asked.campaign.first_seed, asked.campaign.run_count};
     if (scenario.text_with)
-      report_.scenario_hash = fmt::format("{:016x}", Hasher{}.add(scenario.text_with({})).finish().low);
+      report_.scenario_hash = fmt::format(
+          "{:016x}", Hasher{}.add(scenario.text_with({}) + identity_of(asked.each_site)).finish().low);
     // The spare runner repeats failures and makes their evidence.
     scenario_.runs =
         isolate(scenario.runs, asked.campaign.job_count * (asked.minimizes ? 2 : 1) + 1, asked.isolation);
@@ -116,21 +120,10 @@ class Campaign {
       settings.trace = [this](const std::string& line) {
         if (scenario_.prints_line(line)) fmt::print(asked_.out, "{}\n", line);
       };
-    CampaignSum so_far;
     const RunnerSource limited =
         with_run_limit(scenario_.runs, time_ ? std::optional(begin + *time_) : std::nullopt);
-    // The sample does not depend on the shard. Mixing spreads it evenly over any number of shards.
-    const RunnerSource checked = with_determinism_check(limited, [this](std::uint64_t seed) {
-      return asked_.rerun_every != 0 &&
-             (seed == asked_.campaign.first_seed || mix(seed) % asked_.rerun_every == 0);
-    });
-    report_.sum = run_campaign(checked, settings, [&](const RunResult& result) {
-      so_far.add(result);
-      if (!is_good(result)) take(result);
-      if (!result.violation && !result.was_interrupted && !seed_to_report_) seed_to_report_ = result.seed;
-      bar_.show(so_far.runs, progress_words(so_far));
-    });
-    bar_.clear();
+    asked_.each_site.is_wanted ? run_each_site(limited, settings) : run_seeds(limited, settings);
+    bar_.reset();
     report_.was_interrupted = is_interrupted();
     report_.cost.wall = Clock::now() - begin;
     report_.cost.processor = cpu_time_with_workers() - processor_begin;
@@ -150,18 +143,116 @@ class Campaign {
   }
 
  private:
+  /// The sample does not depend on the shard. Mixing spreads it evenly over any number of shards.
+  bool is_sampled(std::uint64_t number) const {
+    return asked_.rerun_every != 0 && mix(number) % asked_.rerun_every == 0;
+  }
+
+  RunnerSource with_sampled_seeds(const RunnerSource& source) const {
+    return with_determinism_check(source, [this](std::uint64_t seed) {
+      return is_sampled(seed) || (asked_.rerun_every != 0 && seed == asked_.campaign.first_seed);
+    });
+  }
+
+  void run_seeds(const RunnerSource& source, const CampaignSettings& settings) {
+    bar_.emplace(Extent{settings.run_count, time_});
+    run_campaign(with_sampled_seeds(source), settings, [&](const RunResult& result) {
+      account(result, {});
+      bar_->show(report_.sum.runs, progress_words(report_.sum));
+    });
+  }
+
+  /// Every shard takes every seed, and a share of its first faults.
+  void run_each_site(const RunnerSource& source, const CampaignSettings& settings) {
+    const std::uint64_t seed_count = scenario_.is_one_run ? 1 : asked_.campaign.run_count;
+    const Shard shard = report_.shard.value_or(Shard{});
+    const auto goes_on = [&] {
+      return !settings.is_over() && (!settings.stops_at_violation || report_.sum.violations == 0);
+    };
+    for (std::uint64_t i = 0; i < seed_count && goes_on(); ++i) {
+      RunSettings first;
+      first.seed = asked_.campaign.first_seed + i;
+      first.oracles_off = settings.oracles_off;
+      first.at_site = kNoSiteFault;
+      first.lists_sites = true;
+      bar_.emplace(Extent{1, std::nullopt});
+      bar_->show(0, fmt::format("seed {}: listing its sites", first.seed));
+      const RunResult listing = (shard.index == 1 ? with_sampled_seeds(source) : source)()(first);
+      if (shard.index == 1) account(listing, first.at_site);
+      bar_->clear();
+      if (listing.violation || !listing.unknown.empty()) {
+        fmt::print(asked_.out, "seed {} does not pass without a fault at a site, so none is struck\n",
+                   first.seed);
+        continue;
+      }
+      EachSitePlan plan(asked_.each_site, first.seed);
+      plan.add_new_sites(first.at_site, listing.sites);
+      for (std::uint32_t depth = 1; depth <= asked_.each_site.depth && goes_on(); ++depth)
+        run_round(source, settings, {first.seed, depth, depth == 1 ? shard : Shard{}}, plan);
+    }
+  }
+
+  struct RoundPlace {
+    std::uint64_t seed = 0;
+    std::uint32_t depth = 0;
+    Shard shard;
+  };
+  /// The campaign numbers these runs as if they were seeds.
+  void run_round(const RunnerSource& source, CampaignSettings settings, const RoundPlace& place,
+                 EachSitePlan& plan) {
+    const EachSitePlan::Round round = plan.take_round();
+    const bool goes_deeper = place.depth < asked_.each_site.depth;
+    fmt::print(asked_.out, "seed {}: {} runs for {} sites{}\n", place.seed, round.runs.size(),
+               round.site_count, place.depth == 1 ? "" : " that only a recovery passes");
+    std::fflush(asked_.out);
+    if (round.runs.empty() && place.depth == 1)
+      report_.incomplete = fmt::format("seed {} passes no site to strike; `sites` lists them", place.seed);
+    const RunnerSource numbered = [&]() -> Runner {
+      return [&, runner = source()](RunSettings run) {
+        const std::uint64_t number = std::exchange(run.seed, place.seed);
+        run.at_site = round.runs[number - 1];
+        run.lists_sites = goes_deeper && !run.is_trial;
+        RunResult result = runner(run);
+        result.seed = number;
+        return result;
+      };
+    };
+    settings.first_seed = place.shard.index;
+    settings.seed_stride = place.shard.count;
+    settings.run_count = (round.runs.size() + place.shard.count - place.shard.index) / place.shard.count;
+    bar_.emplace(Extent{settings.run_count, std::nullopt});
+    std::uint64_t done = 0;
+    const auto is_checked = [this](std::uint64_t number) { return is_sampled(number); };
+    run_campaign(with_determinism_check(numbered, is_checked), settings, [&](RunResult result) {
+      const std::string& at_site = round.runs[std::exchange(result.seed, place.seed) - 1];
+      account(result, at_site);
+      if (!result.violation && result.unknown.empty()) plan.add_new_sites(at_site, result.sites);
+      bar_->show(++done, progress_words(report_.sum));
+    });
+    bar_->clear();
+  }
+
+  void account(const RunResult& result, const std::string& at_site) {
+    report_.sum.add(result);
+    if (!is_good(result)) take(result, at_site);
+    if (!result.violation && !result.was_interrupted && !seed_to_report_) seed_to_report_ = result.seed;
+  }
+
   /// Keeps a bad run: its failure stays though the campaign goes on.
-  void take(const RunResult& result) {
+  void take(const RunResult& result, const std::string& at_site) {
     BadRun bad{.seed = result.seed,
                .violation = result.violation,
                .unknown = result.unknown,
                .thin = below(result.floors),
-               .evidence = {}};
-    bar_.clear();
+               .evidence = {},
+               .at_site = at_site};
+    const Invocation invocation = invocation_of(bad, report_.invocation);
+    const ScenarioFile scenario = with_site_faults(scenario_, at_site);
+    bar_->clear();
     // A violation of its own kind is told though others filled the terminal.
     const bool is_kept = result.violation && kept_[result.violation->oracle]++ < kEvidenceMax;
     if ((result.violation ? violations_ : others_)++ < kToldMax || is_kept)
-      tell_verdict(asked_.out, report_.invocation, result);
+      tell_verdict(asked_.out, invocation, result);
     else
       ++untold_;
     const bool is_examined = is_kept && !is_nondeterministic(result);
@@ -169,17 +260,17 @@ class Campaign {
       RunSettings settings;
       settings.seed = result.seed;
       settings.oracles_off = asked_.campaign.oracles_off;
-      bad.evidence = leave_evidence(asked_.out, scenario_.runs(), settings, report_.invocation,
-                                    place_of(report_.invocation, result.seed, asked_.evidence), {});
+      bad.evidence = leave_evidence(asked_.out, scenario.runs(), settings, invocation,
+                                    place_of(invocation, result.seed, asked_.evidence), {});
     }
     if (is_examined && asked_.minimizes && kept_[result.violation->oracle] == 1 && !is_interrupted()) {
       FailingRun failing;
-      failing.invocation = report_.invocation;
+      failing.invocation = invocation;
       failing.seed = result.seed;
       failing.seconds = kSecondsToMinimize;
       failing.jobs = asked_.campaign.job_count;
       failing.evidence = asked_.evidence;
-      leave_minimal(asked_.out, failing, {scenario_, {result.seed, nullptr, std::nullopt}}, {});
+      leave_minimal(asked_.out, failing, {scenario, {result.seed, nullptr, std::nullopt}}, {});
     }
     if ((result.violation ? violations_ : others_) <= kBadRunsListedMax)
       report_.bad_runs.push_back(std::move(bad));
@@ -188,7 +279,7 @@ class Campaign {
   const AskedToRun& asked_;
   ScenarioFile scenario_;
   std::optional<std::chrono::nanoseconds> time_;
-  ProgressBar bar_;
+  std::optional<ProgressBar> bar_;
   CampaignReport report_;
   /// Counted apart: thin runs, of which a long campaign has some, must not crowd out a violation's seed.
   std::uint64_t violations_ = 0;
@@ -234,6 +325,12 @@ bool write_results(const Subject& subject, const AskedToRun& asked,
 ExitCode run(const Subject& subject, const AskedToRun& asked) {
   const auto scenarios = read_all(subject, asked.paths);
   if (!scenarios) return kDamaged;
+  for (const ScenarioFile& scenario : *scenarios) {
+    if (const std::string error = sites_complaint(scenario); asked.each_site.is_wanted && !error.empty()) {
+      complain(error);
+      return kDamaged;
+    }
+  }
   end_work_on_signals();
   const Clock::time_point begin = Clock::now();
   std::vector<CampaignReport> reports;
@@ -254,10 +351,14 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
     has_written_all = campaign.write_report(report.invocation) && has_written_all;
     marks.add(report.sum.marks);
     if (!(*scenarios)[i].has_marks) report.sum.marks = MarkSum(std::vector<MarkSum::Line>{});
-    if (report.was_interrupted)
+    if (report.was_interrupted && asked.each_site.is_wanted)
+      fmt::print(asked.out, "interrupted before all sites were struck\n");
+    else if (report.was_interrupted)
       fmt::print(asked.out, "interrupted before all {} runs were made\n",
                  own_seeds(asked, (*scenarios)[i]).run_count);
     fmt::print(asked.out, "{}", summary_text(report.invocation.scenario, report.sum, report.cost));
+    if (!report.incomplete.empty())
+      fmt::print(asked.out, "UNKNOWN   {}: {}\n", report.invocation.scenario, report.incomplete);
     std::fflush(asked.out);
     if (asked.campaign.stops_at_violation && report.sum.violations != 0) break;
   }
@@ -327,6 +428,8 @@ Verb run_verb(const Subject& subject, const std::string& program) {
                 "failing seeds)",
        .place = Bounded<std::uint64_t>{&asked->rerun_every, 0, kCountMax}},
   };
+  if (subject.has_sites)
+    for (Option& option : options_of(asked->each_site)) options.push_back(std::move(option));
   add_isolation(options, asked->isolation);
   add_evidence(options, asked->evidence);
   options.push_back(report_option(asked->wants_report));

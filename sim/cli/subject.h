@@ -35,6 +35,8 @@ struct ScenarioFile {
   std::function<std::string(const ChoiceList&, const std::string& file)> text_for_file{};
   /// Its hosts run external programs, of which RunSettings can ask for core files.
   bool has_core_files = false;
+  /// Its runs take RunSettings::at_site, and it has text_for_file.
+  bool has_sites = false;
 };
 
 /// A rule broken by the system's core alone: without hosts, disks, clients or faults that the simulator
@@ -61,6 +63,8 @@ struct Subject {
   std::function<std::optional<CoreFailure>(std::chrono::nanoseconds)> blame_core{};
   /// What else the program can do.
   std::vector<Verb> verbs;
+  /// Some of its scenarios have sites, and its verbs get the option --at-site.
+  bool has_sites = false;
 };
 
 }  // namespace pawl::sim

@@ -21,6 +21,8 @@ Verb cause_verb(const Subject& subject, const std::string& program);
 Verb hash_verb(const Subject& subject);
 /// Combines the results of shards.
 Verb merge_verb();
+/// Only for a subject with sites, and not among verbs_of().
+Verb sites_verb(const Subject& subject, const std::string& program);
 
 /// All of them.
 inline std::vector<Verb> verbs_of(const Subject& subject, const std::string& program) {

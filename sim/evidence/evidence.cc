@@ -177,7 +177,8 @@ void add_judgement(const Witnessed& seen, Folder& folder, TimelineInput& timelin
 }  // namespace
 
 fs::path evidence_folder(const Invocation& invocation, std::uint64_t seed, const fs::path& parent) {
-  return parent / fmt::format("{}-{}", fs::path(invocation.scenario).stem().string(), seed);
+  return parent / fmt::format("{}-{}{}", fs::path(invocation.scenario).stem().string(), seed,
+                              invocation.at_site.empty() ? "" : '-' + invocation.at_site);
 }
 
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,

@@ -27,12 +27,14 @@ struct RunRequest {
     bool wants_recording = false;
     bool wants_history = false;
     bool wants_story = false;
+    bool wants_sites = false;
   };
   Scalars scalars;
   std::string oracles_off;
   std::optional<ChoiceList> choices;
   std::string core_directory;
   std::string core_host;
+  std::string at_site;
 };
 
 /// A worker's output is a series of records, each preceded by its type.
@@ -44,14 +46,15 @@ enum class Record : std::uint8_t { Progress, TraceLine, Checkpoint, Choice, Resu
     auto& [__VA_ARGS__] = value;                                                 \
     return std::tie(__VA_ARGS__);                                                \
   }
-PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host)
+PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host, at_site)
 PAWL_SIM_MEMBERS(ChoiceList, rule, streams, hushed)
 PAWL_SIM_MEMBERS(ChoiceList::Place, label, number)
 PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)
 PAWL_SIM_MEMBERS(Choice, label, number, chosen, count, quiet)
 PAWL_SIM_MEMBERS(RunResult, seed, violation, unknown, floors, events, simulated, hash, figures, mark_counts,
                  strikes, recovery, edn, checker_model, fit, checker_init, host_names, is_unsupported,
-                 was_interrupted, performance)
+                 was_interrupted, performance, sites)
+PAWL_SIM_MEMBERS(DiskSite, id, visits, needs_space, is_end, text, functions)
 PAWL_SIM_MEMBERS(Performance, operations, answers, messages, latencies, stable_latency)
 PAWL_SIM_MEMBERS(Latencies, counts)
 PAWL_SIM_MEMBERS(Violation, name, detail, step, at, node, is_of_answer, rule, about)

@@ -61,11 +61,13 @@ std::string encode_request(const RunSettings& settings) {
                   .wants_trace = settings.trace != nullptr,
                   .wants_recording = settings.record != nullptr,
                   .wants_history = settings.keep_history,
-                  .wants_story = settings.story != nullptr},
+                  .wants_story = settings.story != nullptr,
+                  .wants_sites = settings.lists_sites},
       .oracles_off = settings.oracles_off,
       .choices = settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt,
       .core_directory = settings.core_directory,
-      .core_host = settings.core_host};
+      .core_host = settings.core_host,
+      .at_site = settings.at_site};
   std::string bytes;
   encode(bytes, request);
   return bytes;
@@ -73,7 +75,8 @@ std::string encode_request(const RunSettings& settings) {
 
 void execute_request(const Runner& runner, std::string_view request, SharedLog& output,
                      Heartbeat& heartbeat) {
-  const auto [asked, oracles_off, choices, core_directory, core_host] = Decoder(request).next<RunRequest>();
+  const auto [asked, oracles_off, choices, core_directory, core_host, at_site] =
+      Decoder(request).next<RunRequest>();
   Recording recording;
   Story story;
   RunSettings settings;
@@ -81,6 +84,8 @@ void execute_request(const Runner& runner, std::string_view request, SharedLog& 
   settings.oracles_off = oracles_off;
   settings.core_directory = core_directory;
   settings.core_host = core_host;
+  settings.at_site = at_site;
+  settings.lists_sites = asked.wants_sites;
   settings.branch = asked.branch;
   settings.events_max = asked.events_max;
   settings.stop_before_event = asked.stop_before_event;

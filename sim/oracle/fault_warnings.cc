@@ -28,7 +28,7 @@ std::string fault_warning(const std::vector<Floor>& totals) {
     return found == totals.end() ? 0 : found->is;
   };
   if (total(kFaultlessCount) > 0)
-    return "the scenario has no faults; add fault blocks, or pass --nemesis all";
+    return "the scenario has no faults; add fault blocks, or pass --nemesis all or --each-site";
   const std::uint64_t length = total(kFaultTimeCount);
   const std::uint64_t unavailable = total(kUnavailableCount);
   if (length == 0 || 2 * unavailable <= length) return {};

@@ -36,6 +36,7 @@ RunSettings without_outputs(RunSettings settings) {
   settings.story = nullptr;
   settings.checkpoints = {};
   settings.keep_history = false;
+  settings.lists_sites = false;
   settings.is_trial = true;
   return settings;
 }

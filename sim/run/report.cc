@@ -8,6 +8,7 @@
 
 #include "sim/base/strings.h"
 #include "sim/oracle/fault_warnings.h"
+#include "sim/run/site_faults.h"
 
 namespace pawl::sim {
 namespace {
@@ -27,6 +28,7 @@ std::string replay_command(const Invocation& invocation, std::uint64_t seed) {
   std::string command = fmt::format("{} replay{} --seed {}", shell_word(invocation.program), scenario, seed);
   if (!invocation.choices.empty()) command += " --choices " + shell_word(invocation.choices);
   if (!invocation.oracles_off.empty()) command += " --oracles-off " + shell_word(invocation.oracles_off);
+  if (!invocation.at_site.empty()) command += " --at-site " + shell_word(invocation.at_site);
   return invocation.arguments.empty() ? command : command + " " + invocation.arguments;
 }
 
@@ -57,6 +59,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
                                 : fmt::format("seeds {} to {}", sum.first_seed, sum.last_seed);
   const std::string floors = sum.floors.below();
   const std::string warning = fault_warning(sum.floors.totals());
+  const std::string sites = site_summary(sum.floors.totals());
   return fmt::format(
              "{}: {} runs, {} violations, {} unknown, {} low-activity, {}, {} s simulated in {:.1f} s "
              "({:.1f} s of processor), {} requests acknowledged, {} events, {} events per second, "
@@ -69,6 +72,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
              with_commas(
                  static_cast<std::uint64_t>(static_cast<double>(sum.simulated_ms) / 1000.0 / processor))) +
          performance_text(sum.performance) +
+         (sites.empty() ? "" : fmt::format("{}: {}\n", scenario_path, sites)) +
          (warning.empty() ? "" : fmt::format("WARNING   {}: {}\n", scenario_path, warning)) +
          (floors.empty() ? "" : fmt::format("UNKNOWN   {}: {}\n", scenario_path, floors));
 }

@@ -19,6 +19,8 @@ struct Invocation {
   std::string choices;
   /// As ScenarioFile::arguments.
   std::string arguments{};
+  /// As in RunSettings.
+  std::string at_site{};
 };
 
 /// The one command that makes exactly this run again.

@@ -29,7 +29,9 @@ std::string json_of(const BadRun& run, const Invocation& invocation) {
   if (!run.unknown.empty()) text += ", \"unknown\": " + json_text(run.unknown);
   if (!run.thin.empty()) text += ", \"thin\": " + json_text(run.thin);
   if (!run.evidence.empty()) text += ", \"evidence\": " + json_text(run.evidence);
-  return text + fmt::format(", \"replay\": {}}}", json_text(replay_command(invocation, run.seed)));
+  if (!run.at_site.empty()) text += ", \"at_site\": " + json_text(run.at_site);
+  return text + fmt::format(", \"replay\": {}}}",
+                            json_text(replay_command(invocation_of(run, invocation), run.seed)));
 }
 
 std::string json_of(const MarkSum& marks) {
@@ -128,9 +130,11 @@ std::string escaped(std::string_view text) {
 }
 
 std::string junit_of(const BadRun& run, const CampaignReport& report) {
-  const std::string head = fmt::format("    <testcase classname=\"{}\" name=\"seed {}\">",
-                                       escaped(report.invocation.scenario), run.seed);
-  const std::string command = escaped("replay: " + replay_command(report.invocation, run.seed));
+  const std::string head =
+      fmt::format("    <testcase classname=\"{}\" name=\"seed {}{}\">", escaped(report.invocation.scenario),
+                  run.seed, run.at_site.empty() ? "" : escaped(' ' + run.at_site));
+  const std::string command =
+      escaped("replay: " + replay_command(invocation_of(run, report.invocation), run.seed));
   if (run.violation)
     return head + fmt::format("<failure type=\"{}\" message=\"{}\">{}</failure></testcase>\n",
                               escaped(run.violation->oracle), escaped(run.violation->detail), command);
@@ -159,6 +163,11 @@ std::string junit_of(const CampaignReport& report) {
 }
 
 }  // namespace
+
+Invocation invocation_of(const BadRun& run, Invocation campaign) {
+  campaign.at_site = run.at_site;
+  return campaign;
+}
 
 std::string json_text(const std::vector<CampaignReport>& reports) {
   std::string text;

@@ -19,7 +19,12 @@ struct BadRun {
   std::string thin;
   /// The folder of its evidence; empty: none was written.
   std::string evidence;
+  /// As in RunSettings.
+  std::string at_site{};
 };
+
+/// How this run of a campaign was asked for.
+Invocation invocation_of(const BadRun& run, Invocation campaign);
 
 /// Results list this many violations, and as many other bad runs.
 inline constexpr std::size_t kBadRunsListedMax = 1'000;

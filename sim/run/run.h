@@ -20,6 +20,7 @@
 #include "sim/oracle/floors.h"
 #include "sim/run/checkpoint.h"
 #include "sim/run/performance.h"
+#include "sim/run/site.h"
 #include "sim/scenario/plan.h"
 #include "sim/system/system.h"
 #include "sim/trace/story.h"
@@ -77,6 +78,10 @@ struct RunSettings {
   std::string core_directory{};
   /// With stop_before_event: the processes of the host with this name then write core files too.
   std::string core_host{};
+  /// For real servers: faults at sites (site_faults.h), beside those of the scenario.
+  std::string at_site{};
+  /// With at_site: the result lists the sites.
+  bool lists_sites = false;
 };
 
 struct RunResult {
@@ -111,6 +116,8 @@ struct RunResult {
   /// RunSettings::should_stop has ended the run, and `unknown` says where.
   bool was_interrupted = false;
   Performance performance{};
+  /// If they were asked for, in the order of their first visits.
+  std::vector<DiskSite> sites{};
 
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;

@@ -198,6 +198,8 @@ struct Stay {
 struct Exit {
   Duration down;
   bool needs_new_folder = false;
+  /// A fault that the system itself injects has ended it.
+  bool is_forced = false;
 };
 
 /// A number that a run came to; names are the scenario's for its floors.

@@ -98,7 +98,8 @@ void Hosts<S>::exchange_folders(Host& one, Host& other) {
 
 template <System S>
 void Hosts<S>::end_process(Host& host, const Exit& exit) {
-  parts_.trace.tell(parts_.queue.now(), host.id, [] { return std::string("its process ends by itself"); });
+  if (!exit.is_forced)
+    parts_.trace.tell(parts_.queue.now(), host.id, [] { return std::string("its process ends by itself"); });
   die(host, exit.down);
   if (host.swapped_with != kNoHost) {
     Host& other = at(std::exchange(host.swapped_with, kNoHost));

@@ -1,0 +1,57 @@
+#pragma once
+// Which runs `run --each-site` makes of one seed. The first has no fault at a site, and lists the sites. Each
+// later one is the same run until its fault strikes.
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/cli/subject.h"
+
+namespace pawl::sim {
+
+struct EachSiteRequest {
+  bool is_wanted = false;
+  /// Both are lists with commas.
+  std::string faults = "kill-process,crash";
+  std::string visits = "first";
+  std::uint32_t depth = 1;
+  std::string filter;
+};
+
+std::vector<Option> options_of(EachSiteRequest& request);
+/// Equal for two requests that make the same runs. Empty if it is not wanted.
+std::string identity_of(const EachSiteRequest& request);
+
+class EachSitePlan {
+ public:
+  /// `request` has passed the checks of its options, and must outlive this.
+  EachSitePlan(const EachSiteRequest& request, std::uint64_t seed) : request_(request), seed_(seed) {}
+
+  /// Plans runs for those of a run's sites that no earlier one has passed. `at_site` is that run's.
+  void add_new_sites(const std::string& at_site, const std::vector<DiskSite>& sites);
+  struct Round {
+    /// The RunSettings::at_site of each run.
+    std::vector<std::string> runs;
+    std::uint64_t site_count = 0;
+  };
+  /// What has been planned since the last call.
+  Round take_round();
+
+ private:
+  std::set<std::uint64_t> visits_to_strike(const DiskSite& site) const;
+
+  const EachSiteRequest& request_;
+  std::uint64_t seed_;
+  std::set<std::uint32_t> known_;
+  Round round_;
+};
+
+/// The scenario with these faults in every run, and in the files that are saved of it.
+ScenarioFile with_site_faults(ScenarioFile scenario, const std::string& at_site);
+
+/// Why a verb or an option about sites cannot take this scenario; empty if it can.
+std::string sites_complaint(const ScenarioFile& scenario);
+
+}  // namespace pawl::sim

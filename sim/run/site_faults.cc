@@ -1,0 +1,99 @@
+#include "sim/run/site_faults.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ranges>
+
+#include "sim/base/strings.h"
+
+namespace pawl::sim {
+namespace {
+
+constexpr std::array<std::string_view, kSiteFaultKindCount> kSiteFaultNames{
+    "kill-process", "crash", "crash-keep-all", "crash-keep-some", "pause", "full-disk", "failed-disk"};
+constexpr std::string_view kSiteCountPrefix = "faults at site ";
+constexpr std::size_t kSiteIdDigits = 8;
+
+template <class Number>
+bool parse_whole(std::string_view digits, Number& number, int base) {
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number, base);
+  return error == std::errc() && end == digits.data() + digits.size();
+}
+
+std::expected<SiteFault, std::string> parse_site_fault(std::string_view text) {
+  SiteFault fault;
+  const std::size_t at = text.find('@');
+  const std::string_view place = at == std::string_view::npos ? "" : text.substr(at + 1);
+  const std::string_view id = place.substr(0, place.find('.'));
+  if (id.size() != kSiteIdDigits || !parse_whole(id, fault.site, 16) ||
+      (id != place && !parse_whole(place.substr(id.size() + 1), fault.visit, 10)) || fault.visit == 0)
+    return std::unexpected(
+        fmt::format("'{}' is not FAULT@SITE or FAULT@SITE.VISIT, such as crash@1a2b3c4d.2; `pawl-sim sites` "
+                    "lists the sites, and visits count from 1",
+                    single_line(text)));
+  const auto kind = site_fault_kind_named(text.substr(0, at));
+  if (!kind) return std::unexpected(kind.error());
+  fault.kind = *kind;
+  return fault;
+}
+
+}  // namespace
+
+std::string_view name_of(SiteFaultKind kind) { return kSiteFaultNames[static_cast<std::size_t>(kind)]; }
+
+std::expected<SiteFaultKind, std::string> site_fault_kind_named(std::string_view name) {
+  const auto found = std::ranges::find(kSiteFaultNames, name);
+  if (found != kSiteFaultNames.end()) return static_cast<SiteFaultKind>(found - kSiteFaultNames.begin());
+  return std::unexpected(fmt::format("there is no fault '{}' for a site; the faults are: {}",
+                                     single_line(name), fmt::join(kSiteFaultNames, ", ")));
+}
+
+bool is_power_cut(SiteFaultKind kind) {
+  return kind == SiteFaultKind::Crash || kind == SiteFaultKind::CrashKeepAll ||
+         kind == SiteFaultKind::CrashKeepSome;
+}
+
+bool applies_to(SiteFaultKind kind, const DiskSite& site) {
+  if (site.is_end) return is_power_cut(kind);
+  return kind != SiteFaultKind::FullDisk || site.needs_space;
+}
+
+std::string site_id_text(std::uint32_t id) { return fmt::format("{:0{}x}", id, kSiteIdDigits); }
+
+std::string site_fault_text(const SiteFault& fault) {
+  return fmt::format("{}@{}{}", name_of(fault.kind), site_id_text(fault.site),
+                     fault.visit == 1 ? "" : fmt::format(".{}", fault.visit));
+}
+
+std::expected<std::vector<SiteFault>, std::string> parse_site_faults(std::string_view list) {
+  std::vector<SiteFault> faults;
+  for (const auto part : std::views::split(list, ',')) {
+    const std::string_view text(part.begin(), part.end());
+    if (text == kNoSiteFault) continue;
+    const auto fault = parse_site_fault(text);
+    if (!fault) return std::unexpected(fault.error());
+    faults.push_back(*fault);
+  }
+  return faults;
+}
+
+Floor site_count(std::uint32_t id, std::uint64_t fault_count) {
+  return {intern(fmt::format("{}{}", kSiteCountPrefix, site_id_text(id))), fault_count, 0};
+}
+
+std::string site_summary(const std::vector<Floor>& totals) {
+  std::uint64_t passed = 0;
+  std::uint64_t struck = 0;
+  for (const Floor& floor : totals) {
+    if (!floor.what.starts_with(kSiteCountPrefix)) continue;
+    ++passed;
+    struck += floor.is > 0 ? 1 : 0;
+  }
+  return passed == 0 ? "" : fmt::format("struck {} of the {} sites that the runs passed", struck, passed);
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,56 @@
+#pragma once
+// Faults that strike just before one visit of one site, their text form, and how a campaign counts them.
+
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/oracle/floors.h"
+#include "sim/run/site.h"
+
+namespace pawl::sim {
+
+enum class SiteFaultKind : std::uint8_t {
+  KillProcess,
+  /// Power cuts, after which nothing, everything, or a random part of what was not synced survives.
+  Crash,
+  CrashKeepAll,
+  CrashKeepSome,
+  Pause,
+  FullDisk,
+  FailedDisk,
+};
+inline constexpr int kSiteFaultKindCount = 7;
+
+std::string_view name_of(SiteFaultKind kind);
+/// The error lists the names.
+std::expected<SiteFaultKind, std::string> site_fault_kind_named(std::string_view name);
+bool is_power_cut(SiteFaultKind kind);
+/// False if the fault could make no difference there.
+bool applies_to(SiteFaultKind kind, const DiskSite& site);
+
+struct SiteFault {
+  SiteFaultKind kind = SiteFaultKind::KillProcess;
+  std::uint32_t site = 0;
+  /// From 1.
+  std::uint64_t visit = 1;
+};
+
+/// In a list of faults: the run watches its sites, and strikes none.
+inline constexpr std::string_view kNoSiteFault = "none";
+
+std::string site_id_text(std::uint32_t id);
+/// KIND@SITE, followed by .VISIT unless that is 1.
+std::string site_fault_text(const SiteFault& fault);
+/// Reads such texts, separated by commas.
+std::expected<std::vector<SiteFault>, std::string> parse_site_faults(std::string_view list);
+
+/// How many faults have struck a site that the run has passed. As a floor that promises nothing, it adds up
+/// over runs and shards.
+Floor site_count(std::uint32_t id, std::uint64_t fault_count);
+/// For the totals of a campaign, such as "struck 3 of the 5 sites...". Empty if no run has watched any site.
+std::string site_summary(const std::vector<Floor>& totals);
+
+}  // namespace pawl::sim
