@@ -172,6 +172,10 @@ class Slow(Sites):
         self.server(faults_ms=2500)
         self.each_site("--site-faults all --site-depth 2 --site-visits first,last")
 
+    def test_a_fault_before_the_first_answer_still_gets_a_verdict(self):
+        self.server()
+        self.each_site("--site-filter 'write of log'")
+
     def test_a_second_fault_strikes_the_recovery(self):
         self.server("recovery", faults_ms=2500)
         self.each_site()
