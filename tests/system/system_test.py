@@ -53,6 +53,33 @@ class Slow(Scenarios):
         self.assertEqual(GOALS - reached, set())
 
 
+class Sites(SimTest):
+    def check(self, name, flags=""):
+        self.environment["PATH"] = f"{BIN}:/usr/bin:/bin"
+        shutil.copytree(HERE / "sites", self.directory, dirs_exist_ok=True)
+        text = (self.directory / f"{name}.textproto").read_text()
+        for storage in "rocksdb", "sqlite":
+            with self.subTest(storage):
+                (self.directory / "s.textproto").write_text(text.replace("STORAGE=rocksdb", f"STORAGE={storage}"))
+                self.sim(f"run s.textproto --each-site --no-evidence --jobs {os.cpu_count()} {flags}",
+                         says=" 0 violations, 0 unknown")
+
+    def test_first_start(self):
+        self.check("first_start")
+
+    def test_a_member_joins_by_snapshot(self):
+        self.check("join", "--site-filter n2:")
+        self.sim("replay s.textproto", says="n2 log: .* installed snapshot")
+
+    def test_finalization(self):
+        self.check("finalize", "--site-filter 'after action'")
+
+    def test_offline_commands(self):
+        for name in "backup", "restore", "recover":
+            with self.subTest(name):
+                self.check(name, "--site-filter tool, --site-faults kill-process,crash,full-disk")
+
+
 class Regressions(Scenarios):
     """A seed draws another run once a program changes, so these tests fix the procedure and the faults instead."""
 
