@@ -56,23 +56,28 @@ VERDICTS = {
 }
 
 
+def write_scenario(directory, name, bug):
+    """Writes s.textproto."""
+    program, source = PROGRAMS[name], SOURCES / name
+    interpreter = {".c": "", ".py": shlex.join(PYTHON), ".pl": "perl"}[source.suffix]
+    if not interpreter:
+        source = directory / source.stem
+        if not source.exists():
+            subprocess.run(["cc", "-g", "-Wall", "-Werror", "-o", source, SOURCES / name], check=True)
+    model = f'model: "{program.model}"' if program.model else ""
+    (directory / "s.textproto").write_text(f"""title: "{name} {bug}"
+        server {{ hosts: {json.dumps([f"n{n + 1}" for n in range(program.hosts)])}
+                  command: {json.dumps(f"exec {interpreter} ./{source.name} {bug}")}
+                  files: {json.dumps([str(source), str(SOURCES / "common.py")])} }}
+        driver {{ command: {json.dumps(f"exec {shlex.join(PYTHON)} driver.py {program.driver}")}
+                  files: {json.dumps(str(SOURCES / "driver.py"))} count: {program.driver_count} {model} }}
+        file_system: "{"posix" if bug in program.posix_bugs.split() else "ext4"}" """)
+
+
 class ClassicBugs(SimTest):
     def campaign(self, name, bug, runs, flags=""):
         """Returns the exit code and the output."""
-        program, source = PROGRAMS[name], SOURCES / name
-        interpreter = {".c": "", ".py": shlex.join(PYTHON), ".pl": "perl"}[source.suffix]
-        if not interpreter:
-            source = self.directory / source.stem
-            if not source.exists():
-                subprocess.run(["cc", "-g", "-Wall", "-Werror", "-o", source, SOURCES / name], check=True)
-        model = f'model: "{program.model}"' if program.model else ""
-        (self.directory / "s.textproto").write_text(f"""title: "{name} {bug}"
-            server {{ hosts: {json.dumps([f"n{n + 1}" for n in range(program.hosts)])}
-                      command: {json.dumps(f"exec {interpreter} ./{source.name} {bug}")}
-                      files: {json.dumps([str(source), str(SOURCES / "common.py")])} }}
-            driver {{ command: {json.dumps(f"exec {shlex.join(PYTHON)} driver.py {program.driver}")}
-                      files: {json.dumps(str(SOURCES / "driver.py"))} count: {program.driver_count} {model} }}
-            file_system: "{"posix" if bug in program.posix_bugs.split() else "ext4"}" """)
+        write_scenario(self.directory, name, bug)
         result = subprocess.run(
             [SIM, "run", "s.textproto", "--nemesis", "all", "--runs", str(runs), "--stop", "--no-evidence",
              "--rerun-every", "0", *flags.split()], cwd=self.directory, env=self.environment, capture_output=True,
