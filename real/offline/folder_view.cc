@@ -48,6 +48,9 @@ std::expected<FolderView, Failure> look_into(const std::string& path, OnDamage o
       boots.error().what += fmt::format(". No part of {} can be saved: {}", path, intact.error().what);
     }
   }
+  if (!boots && boots.error().exit_code == kExitDisk && on_damage == OnDamage::Fail &&
+      !boots.error().what.contains("--stale"))
+    boots.error().what += "; `pawld recover --stale` may be able to save a part of this directory";
   if (!boots) return std::unexpected(boots.error());
   const auto& founders = known->record.members;
   const bool is_founder = founders.empty() || std::ranges::find(founders, known->self) != founders.end();

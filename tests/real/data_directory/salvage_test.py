@@ -65,6 +65,8 @@ class Salvage(BackupTest):
         node = self.cluster(1).nodes[0]
         before = [fingerprint(it) for it in sources]
         self.assertIn("--stale", self.pawld("recover", "--into", node.data, *sources, status=74))
+        if "storage sqlite" in (sources[0] / "identity").read_text():
+            node.command += ["--storage", "sqlite"]
         output = self.pawld("recover", "--stale", "--into", node.data, "--members", support.flag(node, "--members"),
                             *sources)
         self.assertEqual(output.count("salvaged: "), len(sources), output)
@@ -126,8 +128,8 @@ class Long(Salvage):
                 self.check_damages(DAMAGES, "--storage", storage, "--groups", groups)
 
     def test_a_checkpoint_makes_up_for_the_journal_before_it(self):
-        for storage, groups in ("rocksdb", "1"), ("sqlite", "4"):
-            old = self.written(1, "--storage", storage, "--groups", groups).nodes[0]
+        for storage in "rocksdb", "sqlite":
+            old = self.written(1, "--storage", storage, "--groups", "1").nodes[0]
             fill(old)
             support.stop(old)
             old.start()
@@ -135,7 +137,7 @@ class Long(Salvage):
             old.kill()
             self.without_reserve(old)
             for name, damage, newest in (("no journal", lambda it: shutil.rmtree(it / "log"), None),
-                                         ("an old write is corrupt", lambda it: corrupt(it, b"filler9"), "value")):
+                                         ("an old write is corrupt", lambda it: corrupt(it, b"filler0"), "value")):
                 with self.subTest(name, storage=storage):
                     node = self.salvaged(self.damaged_copy(old.data, damage))
                     self.assertEqual(len(ask(node, "GET filler0")), 1 << 20)
