@@ -159,7 +159,9 @@ void key_writer_script(PawlSession& me) {
     if (me.run().draws_boundaries && draw.chance("store.is_malformed", 15)) send_malformed_store_request(me);
     if (draw.chance("store.ends_timed_sequence", 4)) end_timed_sequence(me, draw);
     if (draw.chance("store.deletes_space", 5)) delete_space_or_prefix(me, draw);
-    if (draw.chance("store.deletes_within_history", 6)) {
+    // Below that level a node refuses it before its coordinator, by whose order the oracle finds
+    // transactions.
+    if (me.run().options.raft.members.level >= kUndoLevel && draw.chance("store.deletes_within_history", 6)) {
       auto deletion = request_for<store::DeleteRangeRequest>(draw.range());
       deletion.within_history = true;
       submit(me, draw, store::operation({deletion}));

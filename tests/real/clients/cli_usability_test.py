@@ -192,6 +192,7 @@ class OneNode(ClusterTest):
             self.assertEqual([json.loads(line).get("value", "") for line in lines], records, text[:20])
         for number, text in enumerate([mark + b"a\r\n\r\n\nb\r", mark, "\ufeffa\nb".encode("utf-16-le")]):
             options = ["--idempotency-key", "raw"] if number == 0 else []
+            self.cli(f"stream create raw{number}")
             self.assertEqual(self.run_words(["stream", "append", f"raw{number}", "--raw", *options], text), (0, ""))
             lines = map(json.loads, self.cli(f"--format json stream read raw{number}").splitlines())
             records = [base64.b64decode(it["value_base64"]) if "value_base64" in it else it["value"].encode()
