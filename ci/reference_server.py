@@ -15,7 +15,7 @@ from reference_help import run
 from reference_markdown import SourceError, code, code_list, paragraphs, prose, table
 
 # The values of these labels depend on the cluster, its flags or the build.
-OPEN_LABELS = {"group", "limit", "member", "revision", "version"}
+OPEN_LABELS = {"cluster_name", "group", "limit", "member", "revision", "version"}
 # A single node has no sample of these.
 UNSAMPLED_LABELS = {"pawl_clock_offset_seconds": ["member"]}
 # A parameter that this many routes share is described once.

@@ -59,6 +59,11 @@ class Transfer(ClusterTest):
         self.cli(f"backup {path}")
         return path
 
+    def restore(self):
+        backup, restored = self.backup(), self.directory() / "restored"
+        subprocess.run([BIN / "pawld", "restore", "--into", restored, backup], check=True, capture_output=True)
+        self.node = self.start(1, lambda cluster: use_directory(cluster.nodes[0], restored)).nodes[0]
+
 
 class RoundTrip(Transfer):
     def test_a_deleted_prefix_comes_back_from_the_history_and_from_a_later_backup(self):
@@ -214,11 +219,6 @@ class Contents(Transfer):
                 self.assertRegex(self.run_pawl(f"export k {option} {source}").stderr.decode(),
                                  f"not exported: {note}.*; 2 streams; any locks")
 
-    def restore(self):
-        backup, restored = self.backup(), self.directory() / "restored"
-        subprocess.run([BIN / "pawld", "restore", "--into", restored, backup], check=True, capture_output=True)
-        self.node = self.start(1, lambda cluster: use_directory(cluster.nodes[0], restored)).nodes[0]
-
     def test_a_suspended_sequence_has_its_last_known_value(self):
         self.redis.pipeline("SEQ.CREATE down INCREMENT -1", "INCR down", "SEQ.CREATE full MAX 2", "INCRBY full 2",
                             "INCRBY resumed 7", "INCRBY up 40")
@@ -272,6 +272,23 @@ class TimesToLive(Transfer):
             done = self.run_pawl(f"export k --as-of {before}")
             self.assertEqual(["ttl_ms" in it for it in lines_of(done.stdout)], [False, True])
             self.assertIn(b"1 key has changed since the snapshot", done.stderr)
+
+
+class Rights(Transfer):
+    def test_a_reader_who_cannot_see_the_suspension_gets_no_wrong_value(self):
+        self.redis.pipeline("INCRBY app/resumed 7", "INCRBY app/suspended 40", "SET app/k v")
+        self.restore()
+        self.cli("resume sequence app/resumed 100")
+        for line in ("user add root --no-password", "user grant root admin", "role add app", "role grant app read app/",
+                     "user add app --no-password", "user grant app app"):
+            self.cli(line)
+        tokens = self.directory()
+        for user in "app", "root":
+            (tokens / user).write_bytes(self.cli(f"user add-token {user} test"))
+        self.cli(f"--token-file {tokens}/root auth enable")
+        done = self.run_pawl(f"--token-file {tokens}/app export app/", code=1)
+        self.assertEqual([it.get("key") or it["sequence"] for it in lines_of(done.stdout)], ["app/k", "app/resumed"])
+        self.assertIn(b"left out 1 sequence without values left", done.stderr)
 
 
 class BadInput(Transfer):
