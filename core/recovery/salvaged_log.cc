@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/node/command.h"
-#include "core/wire/members.h"
 
 namespace pawl::recovery {
 namespace {
@@ -46,8 +45,6 @@ SalvagedLog salvage_log(const wire::AppliedMark& checkpoint, std::vector<raft::B
   // The first term is 1.
   const Term lowest = std::max(checkpoint.installed, Term{checkpoint.index == LogIndex{} ? 0U : 1U});
   raft::Boot log{.hard = {}, .base = {lowest, checkpoint.index}, .log = {}, .applied = checkpoint.index};
-  if (!checkpoint.members.empty())
-    if (auto members = wire::decode_members(checkpoint.members)) log.members = *std::move(members);
   LogIndex newest;
   for (const raft::Boot& fragment : fragments) {
     describe_base(fragment, log);

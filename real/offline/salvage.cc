@@ -11,6 +11,7 @@
 
 #include "core/journal/salvage.h"
 #include "core/recovery/salvaged_log.h"
+#include "core/wire/members.h"
 #include "real/disk/log_store.h"
 #include "real/disk/row_store.h"
 
@@ -48,7 +49,10 @@ std::expected<recovery::SalvagedLog, Failure> salvage_group_log(
     if (!fragment) return std::unexpected(fragment.error());
     fragments.push_back(*std::move(fragment));
   }
-  return recovery::salvage_log(checkpoint, std::move(fragments));
+  recovery::SalvagedLog salvaged = recovery::salvage_log(checkpoint, std::move(fragments));
+  if (!salvaged.log.members && !checkpoint.members.empty())
+    if (auto members = wire::decode_members(checkpoint.members)) salvaged.log.members = *std::move(members);
+  return salvaged;
 }
 
 }  // namespace
