@@ -3,20 +3,20 @@
 #include <utility>
 
 #include "core/base/marks.h"
-#include "core/base/overloaded.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/needed_values.h"
+#include "core/machine/store/row_tracker.h"
 
 namespace pawl::recovery {
 namespace {
 
 void set_aside_new_values(machine::StateMachine& machine, ValueStore& values) {
-  const auto set_aside = [&](const machine::RowChange& change) {
-    const machine::StoreRow* large = change.row ? store::if_evictable(*change.row) : nullptr;
-    if (large != nullptr && !large->version->value.is_cold() && values.set_aside(large->version->value))
-      store::evict(large->version, key_of(*large));
-  };
-  machine.take_row_changes().for_each(Overloaded{set_aside, [](const auto&) {}});
+  const machine::RowChanges changes = machine.take_row_changes();
+  for (const store::VersionChanges& space : changes.versions())
+    for (const auto& [position, version] : space.added)
+      if (store::evictable_bytes(space.space, *version) != 0 && !version->value.is_cold() &&
+          values.set_aside(version->value))
+        store::evict(version, store::version_row_key(space.space, position));
 }
 
 }  // namespace

@@ -133,7 +133,7 @@ class Restore(Commands):
         node, = self.cluster.nodes
         subprocess.run([BIN / "pawld", "restore", "--into", node.data, backup], check=True, capture_output=True)
         node.start()
-        self.assertEqual(self.cli("resume new-sequences new-spaces"), "suspended: sequential-keys streams\n")
+        self.assertEqual(self.cli("resume new-sequences new-spaces locks"), "suspended: sequential-keys streams\n")
         for line in ("stream append s c", "set t/ v --sequential"):
             self.assertIn("suspended after a restore", self.cli(line, 1))
         self.assertEqual(self.shell("set t/ v --sequential --min-number 90", "resume sequential-keys streams",

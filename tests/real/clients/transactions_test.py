@@ -72,7 +72,8 @@ def random_step(dice, prefix, space):
 
 
 def without_provisional_fields(result):
-    ignored = ("revision", "createRevision", "timestamp", "version", "existed", "ttlMs", "incarnation")
+    ignored = ("revision", "createRevision", "timestamp", "version", "existed", "ttlMs", "incarnation",
+               "historyBytes", "historyLimit")
     return json.loads(json_format.MessageToJson(result),
                       object_hook=lambda fields: {name: it for name, it in fields.items() if name not in ignored})
 

@@ -44,15 +44,15 @@ class OfflineFaults(BackupTest):
         self.home = self.directory()
         self.target = self.home / "new"
 
-    def old_node(self, large_values=0):
+    def old_node(self, large_values=0, are_in_checkpoint=False):
         node = self.started(1, "--state-mb-per-second", "0").nodes[0]
         ask(node, "SET customer anna")
         for number in range(large_values):
             self.assertEqual(ask(node, f"SET large-{number} {number:0{MIB}}"), "OK")
-        # The values are then in the checkpoint.
-        support.stop(node)
-        node.start()
-        ask(node, "SEQ.LIST")
+        if are_in_checkpoint:
+            support.stop(node)
+            node.start()
+            ask(node, "SEQ.LIST")
         self.pawl(node, "backup", self.file)
         return node
 
@@ -133,9 +133,14 @@ class Long(OfflineFaults):
                    lambda: self.holds_data(self.target / "node-1", "sequences"),
                    lambda: self.assertFalse(self.target.exists()))
 
-    def test_the_temporary_file_for_large_values(self):
-        old = self.old_node(large_values=48)
-        old.kill()
+    def test_the_temporary_file_for_values_of_the_log(self):
+        self.check_temporary_file(are_in_checkpoint=False)
+
+    def test_the_temporary_file_for_values_of_the_checkpoint(self):
+        self.check_temporary_file(are_in_checkpoint=True)
+
+    def check_temporary_file(self, are_in_checkpoint):
+        self.old_node(48, are_in_checkpoint).kill()
         before = fingerprint(self.file)
         environment = os.environ | {"TMPDIR": str(self.home)}
         for command in (("pawld", "restore", "--check", self.file), ("pawl", "export", "", "--from", self.file),
