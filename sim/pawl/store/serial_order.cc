@@ -156,6 +156,8 @@ void SerialOrder::execute(const Executed& done) {
   if (const auto* vote = commit::reply_as<commit::Vote>(*done.outcome); vote != nullptr && !vote->busy) {
     // A replaced part keeps its first moment.
     Prepared& part = prepared_.try_emplace({group_.value, vote->number}, Prepared{moment()}).first->second;
+    // Its reply compares a deletion with the history's limit in the entry that replaced it.
+    part.moment.history_limit = moment().history_limit;
     part.prepare = *commit::request_as<commit::Prepare>(done.request);
     part.vote = *vote;
     // By the model, not by the vote.
