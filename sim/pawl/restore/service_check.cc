@@ -15,6 +15,7 @@
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
+#include "core/node/commit/transaction_driver.h"
 #include "core/recovery/resume.h"
 #include "core/recovery/suspension.h"
 #include "sim/pawl/model/roots.h"
@@ -287,10 +288,12 @@ class ServiceCheck {
   bool is_recovered_response(const machine::Request& request, const machine::Outcome& outcome) const {
     if (!rebuilt_.has_uncommitted_entries || rebuilt_.result.stale.empty()) return false;
     const machine::RequestKey key = machine::asked_by(request, machine::Edition::Current).key;
+    // A request that goes through a coordinator is on record under another partition key.
+    const machine::RequestKey routed = machine::request_key(node::record_root(request), *request.key);
     for (const recovery::GroupState& state : rebuilt_.result.states)
       for (const machine::Row& row : state.rows)
         if (const auto* it = std::get_if<machine::RememberedRequest>(&row);
-            it != nullptr && it->key == key && it->answer == outcome)
+            it != nullptr && (it->key == key || it->key == routed) && it->answer == outcome)
           return true;
     return false;
   }
