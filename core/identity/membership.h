@@ -26,7 +26,7 @@ enum class Bootstrap : std::uint8_t { Allowed, Held };
 
 class Membership {
  public:
-  /// Who is alone is born at once, unless the bootstrap is held.
+  /// A single node bootstraps at once, unless the bootstrap is held.
   explicit Membership(KnownCluster known, Bootstrap bootstrap = Bootstrap::Allowed);
 
   const KnownCluster& known() const { return known_; }

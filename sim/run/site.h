@@ -15,7 +15,7 @@ struct DiskSite {
   bool needs_space = false;
   /// It is no call, but the end of a command.
   bool is_end = false;
-  /// Who makes which call on which file.
+  /// The program, the call and the file.
   std::string text{};
   /// Innermost first; empty if the program has no symbols.
   std::string functions{};
