@@ -8,9 +8,8 @@ namespace pawl::real::cli {
 
 std::string growth_warning(const v1::StatusReply& leader, MemberAction action) {
   if (action != MemberAction::Add || leader.group_count() != 1 || leader.members_size() != 1) return {};
-  return "pawl: warning: this cluster has one Raft group, and that count is permanent: one node will lead "
-         "all writes, "
-         "and every node will hold all data. For more, create a new cluster with --groups\n";
+  return "pawl: warning: this cluster has one Raft group: one node will lead all writes, and every node "
+         "will hold all data. To get more, stop the cluster and use `pawld recover --groups`\n";
 }
 
 std::vector<std::string> rejection_warnings(const Survey& survey, std::uint64_t involved) {

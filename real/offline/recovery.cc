@@ -11,8 +11,10 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/groups.h"
 #include "core/base/plural.h"
 #include "core/recovery/lost_writes.h"
+#include "core/recovery/regroup.h"
 #include "core/recovery/salvaged_log.h"
 #include "real/base/clock.h"
 #include "real/base/duration_text.h"
@@ -28,8 +30,10 @@ namespace {
 
 constexpr std::string_view kHowTo =
     "usage: pawld recover --into NEW-DIR [--members LIST] [--stale] [--skip COUNT] [--epoch N] [--storage S] "
-    "[--longest-lease D] DIR..., where each DIR is a surviving data directory of the old cluster\n"
+    "[--longest-lease D] [--groups N] DIR..., where each DIR is a surviving data directory of the old "
+    "cluster\n"
     "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [one surviving node alone]\n"
+    "  --groups N    the new cluster's number of Raft groups [that of the old cluster]\n"
     "  --stale       the directories are backups or damaged, and may lack writes even if they cover a "
     "majority\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
@@ -190,6 +194,10 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       recovery.longest_lease = parse_duration(++i < words.size() ? words[i] : "");
       if (!recovery.longest_lease || *recovery.longest_lease > kLongestLeaseMax)
         return wrong("--longest-lease requires a duration with a unit, such as 10m, of at most 365d");
+    } else if (word == "--groups") {
+      recovery.groups = parse_count(++i < words.size() ? words[i] : "");
+      if (!recovery.groups || *recovery.groups < 1 || *recovery.groups > kGroupsMax)
+        return wrong(fmt::format("--groups must be from 1 to {}", kGroupsMax));
     } else if (word == "--skip" || word == "--epoch") {
       const auto count = parse_count(++i < words.size() ? words[i] : "");
       if (!count) return wrong(fmt::format("{} requires a whole number", word));
@@ -215,6 +223,16 @@ recovery::RebuildOptions rebuild_options(const Recovery& recovery, std::optional
           .epoch = recovery.epoch,
           .taken_at = taken_at,
           .longest_lease = recovery.longest_lease.value_or(kLeaseMax)};
+}
+
+std::expected<std::string, Failure> change_group_count(Recovered& recovered, const Recovery& recovery,
+                                                       ProgressReporter& progress) {
+  const std::uint64_t before = recovered.states.size();
+  if (recovery.groups.value_or(before) == before) return "";
+  progress.enter("moving the data to its new groups");
+  if (const auto done = recovery::regroup(recovered, *recovery.groups); !done)
+    return std::unexpected(Failure{kExitData, done.error() + "; nothing was created"});
+  return regrouping_report(before, *recovery.groups);
 }
 
 std::expected<Recovered, Failure> check_rebuilt(recovery::Result<Recovered> rebuilt,
@@ -245,13 +263,17 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
         "one\n",
         id, holders_text(members));
 
-  progress.enter("writing the new data directory");
   const std::vector<recovery::GroupState>& states = recovered.states;
   const raft::LogPosition last = states.front().last;
   const std::string whence =
       states.size() > 1
           ? fmt::format("with each of the {} groups taken from its most up-to-date replica", states.size())
           : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
+  const std::string completeness = completeness_advice(recovered);
+  auto regrouped = change_group_count(recovered, recovery, progress);
+  if (!regrouped) return regrouped;
+
+  progress.enter("writing the new data directory");
   Identity identity = best.view.identity;
   identity.storage = recovery.storage.value_or(identity.storage);
   AddressBook members = recovery.members;
@@ -260,10 +282,9 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
   const auto done = write_recovered(recovered, recovery.into, identity, members,
                                     cluster_name(best.view.known.record), values);
   if (!done) return std::unexpected(done.error());
-  return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}{}", sources->left_out,
-                     recovery.into, recovered.sequences, recovered.remembered, whence,
-                     completeness_advice(recovered),
-                     recovery_report(recovered, recovery, identity, "the surviving data"));
+  return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}{}{}", sources->left_out,
+                     recovery.into, recovered.sequences, recovered.remembered, whence, completeness,
+                     *regrouped, recovery_report(recovered, recovery, identity, "the surviving data"));
 }
 
 }  // namespace pawl::real

@@ -29,6 +29,8 @@ struct Recovery {
   std::optional<std::uint64_t> skip;
   std::optional<std::uint64_t> epoch;
   std::optional<Duration> longest_lease;
+  /// The new cluster's group count, if it is to change.
+  std::optional<std::uint64_t> groups;
   /// The back end of the new directory.
   std::optional<StorageKind> storage;
   /// The members of the new cluster; empty for a single node.
@@ -63,6 +65,9 @@ inline constexpr const char* kLastKnownFile = "recovered-sequences";
 using recovery::Recovered;
 
 recovery::RebuildOptions rebuild_options(const Recovery& recovery, std::optional<WallTime> taken_at);
+/// Applies --groups, and returns what the operator must know about the change.
+std::expected<std::string, Failure> change_group_count(Recovered& recovered, const Recovery& recovery,
+                                                       ProgressReporter& progress);
 /// The failure of `values` if it has one, because that is the cause of any other.
 std::expected<Recovered, Failure> check_rebuilt(recovery::Result<Recovered> rebuilt,
                                                 const backup::ValueSpill& values);

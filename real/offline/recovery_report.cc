@@ -78,6 +78,25 @@ std::string start_text(const Recovery& recovery, const Identity& identity) {
 
 }  // namespace
 
+std::string regrouping_report(std::uint64_t before, std::uint64_t after) {
+  std::string text = fmt::format(
+      "The group count changes from {} to {}. Remove --groups from the nodes' flags, or set it to {}.\n"
+      "For programs, this means:\n"
+      "- Watch cursors fail with COMPACTED, and so do earlier revisions of the default space and of ranged "
+      "spaces. Named spaces keep their history.\n"
+      "- Ephemeral keys and in-memory locks are gone, as after any change of leader.\n",
+      before, after, after);
+  if (after == 1) return text + "- Ranges keep their bounds, and can no longer be moved.\n";
+  text += "- Ranges keep their bounds, and are spread over the new groups.\n";
+  if (before > 1) return text;
+  return text +
+         "- A lock and its session need the same partition key, and so do all names of an ephemeral write.\n"
+         "- Redis pipelines and watches keep their order within each partition key, but not between keys.\n"
+         "- A listing of sequences or locks, SCAN and KEYS see each group at its own point in time.\n"
+         "- A request on several partition keys is still atomic, but costs more and needs all their "
+         "groups.\n";
+}
+
 std::string recovery_report(const Recovered& recovered, const Recovery& recovery, const Identity& identity,
                             std::string_view source) {
   std::string text;

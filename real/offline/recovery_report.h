@@ -12,4 +12,7 @@ namespace pawl::real {
 std::string recovery_report(const Recovered& recovered, const Recovery& recovery, const Identity& identity,
                             std::string_view source);
 
+/// What a change of the group count means for programs and for the nodes' flags.
+std::string regrouping_report(std::uint64_t before, std::uint64_t after);
+
 }  // namespace pawl::real

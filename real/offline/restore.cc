@@ -18,9 +18,10 @@ namespace {
 constexpr RecoverySyntax kRestoreSyntax{
     .usage =
         "usage: pawld restore --into NEW-DIR [--members LIST] [--skip COUNT] [--epoch N] [--storage S] "
-        "[--longest-lease D] FILE, or pawld restore --check FILE, "
+        "[--longest-lease D] [--groups N] FILE, or pawld restore --check FILE, "
         "where FILE is from `pawl backup`, or - for standard input\n"
         "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [node 1 alone]\n"
+        "  --groups N    the new cluster's number of Raft groups [that of the backup]\n"
         "  --check       load the backup and compare its state hashes, but write nothing\n"
         "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
         "  --storage S   back end of NEW-DIR: rocksdb or sqlite [rocksdb]\n"
@@ -69,6 +70,8 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
                                                    rebuild_options(*recovery, start_of(header)), spill),
                                  spill);
   if (!recovered) return std::unexpected(recovered.error());
+  auto regrouped = change_group_count(*recovered, *recovery, progress);
+  if (!regrouped) return regrouped;
 
   progress.enter("writing the new data directory");
   AddressBook members = recovery->members;
@@ -80,7 +83,7 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
           write_recovered(*recovered, recovery->into, identity, members, header.cluster_name(), spill);
       !written)
     return std::unexpected(written.error());
-  return fmt::format("{} holds {}. Later writes are lost.\n{}", recovery->into, description,
+  return fmt::format("{} holds {}. Later writes are lost.\n{}{}", recovery->into, description, *regrouped,
                      recovery_report(*recovered, *recovery, identity, "the backup"));
 }
 

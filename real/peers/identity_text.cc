@@ -98,7 +98,7 @@ std::string refusal_text(identity::Refusal refusal, const std::string& path, con
     case OtherGroups:
       return fmt::format(
           "{} belongs to a cluster of {} groups, but --groups is {}: the group count is fixed at bootstrap, "
-          "so start the node without --groups, or bootstrap a new cluster in empty data directories; no data "
+          "so start the node without --groups, or change the count with `pawld recover --groups`; no data "
           "was lost",
           path, known.groups, line.groups.value_or(0));
     case NoJoiner:

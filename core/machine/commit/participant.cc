@@ -315,8 +315,7 @@ Trial Participant::run_part(const Hold& hold, machine::Branch branch, std::uint6
 
 Outcome Participant::execute(const Decide& decide) {
   std::optional<machine::Asked> asked;
-  if (decide.request_key)
-    asked = {machine::request_key(decide.root, *decide.request_key), decide.fingerprint};
+  if (decide.request_key) asked = machine::asked_under(decide.root, *decide.request_key, decide.fingerprint);
   // A stored response outranks whatever this attempt found, which the first attempt may have caused.
   std::optional<Outcome> instead = asked ? machine_.answered_.recognise(context_, *asked) : std::nullopt;
   PAWL_SOMETIMES("commit.repetition-is-recognised", instead.has_value());

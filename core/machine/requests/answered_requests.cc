@@ -88,8 +88,18 @@ bool AnsweredRequests::restore(const RememberedRequest& row) {
   return is_next && is_possible(row.key) && requests_.add(row);
 }
 
+const RequestTable::Record* AnsweredRequests::find(const Asked& asked) const {
+  const RequestTable::Record* record = requests_.find(asked.key, root_in(asked.fingerprint));
+  if (record != nullptr || !asked.regrouped_key) return record;
+  record = requests_.find(*asked.regrouped_key, root_in(asked.fingerprint));
+  // Any other record there is not from a change of the group count, and earlier releases ignore it.
+  const bool is_same = record != nullptr && is_same_request(record->fingerprint, asked.fingerprint);
+  PAWL_SOMETIMES("regroup.retry-in-a-ranged-space-is-recognised", is_same);
+  return is_same ? record : nullptr;
+}
+
 std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, const Asked& asked) const {
-  if (const RequestTable::Record* record = requests_.find(asked.key, root_in(asked.fingerprint))) {
+  if (const RequestTable::Record* record = find(asked)) {
     const bool is_same = is_same_request(record->fingerprint, asked.fingerprint);
     PAWL_SOMETIMES("machine.key-was-used-for-another-request", !is_same);
     if (is_same) {
@@ -137,8 +147,7 @@ std::optional<Outcome> AnsweredRequests::former_answer(const Request& request) c
 }
 
 bool AnsweredRequests::remembers(const Request& request) const {
-  const Asked asked = asked_by(request, Edition::Current);
-  return requests_.find(asked.key, root_in(asked.fingerprint)) != nullptr || former_answer(request);
+  return find(asked_by(request, Edition::Current)) != nullptr || former_answer(request);
 }
 
 bool AnsweredRequests::is_settled(const Request& request) const {

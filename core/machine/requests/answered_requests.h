@@ -84,6 +84,7 @@ class AnsweredRequests {
   void append_rows(std::vector<Row>& rows) const { requests_.append_rows(rows); }
 
  private:
+  const RequestTable::Record* find(const Asked& asked) const;
   static bool is_due(const RequestTable::Record* record, const ApplyContext& context);
   bool is_spared(std::uint64_t root, const ApplyContext& context) const;
   bool has_room(const ApplyContext& context, const Asked& asked) const;

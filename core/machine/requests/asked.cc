@@ -5,8 +5,27 @@
 #include "core/base/digest.h"
 #include "core/base/marks.h"
 #include "core/machine/refuse.h"
+#include "core/machine/roots.h"
+#include "core/machine/store/operations.h"
 
 namespace pawl::machine {
+
+std::string record_root(const Request& request) {
+  std::string root(root_of(first_name(request)));
+  if (!store::is_ranged(root)) return root;
+  const auto* transaction = std::get_if<Transaction>(&request.operation);
+  const auto* first = transaction != nullptr && !transaction->steps.empty()
+                          ? std::get_if<StoreOperation>(&transaction->steps.front())
+                          : std::get_if<StoreOperation>(&request.operation);
+  if (first == nullptr || !store::is_ranged(*first)) return root;
+  return root + ':' + std::to_string(Hasher{}.add(store::selection_of(*first->step).key).finish().low);
+}
+
+Asked asked_under(std::string_view root, std::string_view key, std::uint64_t fingerprint) {
+  Asked asked{request_key(root, key), fingerprint};
+  if (store::is_ranged(root)) asked.regrouped_key = request_key(root.substr(0, root.rfind(':')), key);
+  return asked;
+}
 
 Asked asked_by(const Request& request, Edition edition) {
   const std::string_view name = sequence_name(request.operation);
@@ -15,7 +34,9 @@ Asked asked_by(const Request& request, Edition edition) {
   std::uint64_t asked_for = fingerprint(request);
   if (scope != name) asked_for = Hasher{}.add(asked_for).add(name).finish().low;
   const std::uint64_t root = edition == Edition::First ? kUnknownRoot : number_of_root(counted);
-  return {request_key(scope, *request.key), with_root(asked_for, root)};
+  Asked asked{request_key(scope, *request.key), with_root(asked_for, root)};
+  if (store::is_ranged(scope)) asked.regrouped_key = request_key(record_root(request), *request.key);
+  return asked;
 }
 
 bool had_another_key(const Request& request) {

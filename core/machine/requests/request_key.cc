@@ -86,8 +86,10 @@ FreeFormKey free_form_key(std::string_view text, std::uint64_t scope) {
   return {digest.high, digest.low};
 }
 
+std::uint64_t scope_of(std::string_view root) { return Hasher{}.add(root).finish().low; }
+
 RequestKey request_key(std::string_view root, std::string_view text) {
-  const std::uint64_t scope = Hasher{}.add(root).finish().low;
+  const std::uint64_t scope = scope_of(root);
   if (const auto timed = timed_key(text, scope)) return *timed;
   return free_form_key(text, scope);
 }

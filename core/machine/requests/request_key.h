@@ -37,6 +37,9 @@ struct FreeFormKey {
 
 using RequestKey = std::variant<TimedKey, FreeFormKey>;
 
+/// The hash of a root.
+std::uint64_t scope_of(std::string_view root);
+
 /// `scope`: the hash of a root.
 FreeFormKey free_form_key(std::string_view text, std::uint64_t scope);
 

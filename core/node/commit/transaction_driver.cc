@@ -48,23 +48,12 @@ machine::Request without_barrier(const machine::Request& request) {
 
 }  // namespace
 
-std::string record_root(const machine::Request& request) {
-  std::string root(machine::root_of(machine::first_name(request)));
-  if (!store::is_ranged(root)) return root;
-  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
-  const auto* first = transaction != nullptr && !transaction->steps.empty()
-                          ? std::get_if<machine::StoreOperation>(&transaction->steps.front())
-                          : std::get_if<machine::StoreOperation>(&request.operation);
-  if (first == nullptr || !store::is_ranged(*first)) return root;
-  return root + ':' + std::to_string(Hasher{}.add(store::selection_of(*first->step).key).finish().low);
-}
-
 TransactionDriver::TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner,
                                      const RangeCache& cache, TransactionPlan::Settings settings)
     : request_(std::move(request)),
       plan_(without_barrier(request_), options.groups, cache, settings),
       identity_{options.raft.self.value, options.life, owner},
-      home_(group_of_slot(machine::slot_of_root(record_root(request_)), options.groups)),
+      home_(group_of_slot(machine::slot_of_root(machine::record_root(request_)), options.groups)),
       record_bytes_max_(options.retention.answer_bytes_max),
       settings_(settings) {
   if (commit::request_as<commit::Prepare>(request_) != nullptr) plan_.hold_whole_groups();
@@ -269,7 +258,7 @@ void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOu
   }
   if (request_.key) {
     message.request_key = request_.key;
-    message.root = record_root(request_);
+    message.root = machine::record_root(request_);
     message.fingerprint = machine::asked_by(request_, machine::Edition::Current).fingerprint;
     if (may_record) message.record = machine::outcome_to_record(request_, outcome);
     if (message.record && machine::RequestTable::bytes_of(*message.record) > record_bytes_max_)

@@ -15,10 +15,6 @@
 
 namespace pawl::node {
 
-/// The partition key of the idempotency record: that of the first name. A retry must find the record after a
-/// range has moved, so records for a ranged space are hashed over the groups by the first step's key.
-std::string record_root(const machine::Request& request);
-
 class TransactionDriver {
  public:
   /// `owner` is unique within this process. A Prepare as the request asks for its part to hold every group

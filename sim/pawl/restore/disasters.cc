@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <utility>
 
@@ -16,11 +17,13 @@
 #include "core/recovery/backup_replay.h"
 #include "core/recovery/issued.h"
 #include "core/recovery/lost_writes.h"
+#include "core/recovery/regroup.h"
 #include "core/wire/entry.h"
 #include "core/wire/request_page.h"
 #include "sim/pawl/restore/checks.h"
 #include "sim/pawl/restore/meetings.h"
 #include "sim/pawl/restore/old_cluster.h"
+#include "sim/pawl/restore/regroup_check.h"
 #include "sim/pawl/restore/source_return.h"
 #include "sim/pawl/store/oracle.h"
 #include "sim/world/clock.h"
@@ -339,6 +342,7 @@ class Disasters {
     }
     PAWL_SOMETIMES("restore.uncommitted-entries-are-applied", !window);
     if (window) report(check_contents(rebuilt, *window, *node));
+    if (level() >= kUndoLevel && chance("restore.regroups", 40)) regroup(rebuilt, nodes, *node);
     bool is_replaced = false;
     report(check_service(rebuilt, *node, me_, [&] { is_replaced = disturb(*node, rebuilt); }));
     if (!node->await_all_voters()) report("the other nodes of the restored cluster do not join it");
@@ -348,10 +352,28 @@ class Disasters {
     return is_replaced ? nullptr : std::move(node);
   }
 
+  /// Replaces the node, which has taken no step, by one with another group count. A second change makes the
+  /// copies of idempotency records meet.
+  void regroup(const Rebuilt& rebuilt, std::uint64_t nodes, RestoredNode& node) {
+    constexpr std::array<std::uint64_t, 4> kCounts{1, 2, 16, 3};
+    recovery::Recovered regrouped = rebuilt.result;
+    for (std::uint64_t left = chance("regroup.twice", 25) ? 2 : 1; left > 0; --left) {
+      const std::uint64_t count = kCounts[me_.choices().choose("regroup.count", kCounts.size())];
+      const bool is_possible = count == 1 || !has_session_across_partition_keys(regrouped);
+      const auto done = recovery::regroup(regrouped, count);
+      if (!done) return report(is_possible ? "the group count cannot be changed: " + done.error() : "");
+      if (!is_possible) return report("a lock and its session are put into different groups");
+    }
+    RestoredNode after(regrouped, values_, rebuilt.options.now, me_.choices(), nodes);
+    PAWL_SOMETIMES("regroup.nothing-is-suspended", rebuilt.result.stale.empty());
+    report(check_regrouping(node, after, me_));
+    node = RestoredNode(regrouped, values_, rebuilt.options.now, me_.choices(), nodes);
+  }
+
   /// The restored cluster is lost too, and the same backup is restored once more.
   void restore_again(const RestoredNode& first, recovery::RebuildOptions& options, const Build& restore) {
     recovery::Issued issued;
-    for (GroupId group; group.value < group_count(); group = group.next())
+    for (GroupId group; group.value < first.group_count(); group = group.next())
       issued.add(first.machine(group), first.machine(kFirstGroup));
     options.now = first.wall() + kDowntime * 3;
     if (options.epoch) ++*options.epoch;

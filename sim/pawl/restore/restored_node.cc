@@ -42,6 +42,7 @@ RestoredNode::RestoredNode(const recovery::Recovered& recovered, recovery::Value
     : choices_(&choices), now_{Instant{1}, wall} {
   node::Options options;
   options.groups = recovered.states.size();
+  for (const recovery::GroupState& state : recovered.states) start_times_.push_back(state.time);
   options.raft.self = kRestoredNode;
   for (NodeId id{1}; id.value <= nodes; id = id.next()) options.raft.members.voters.push_back(id);
   const std::vector<NodeId>& ids = options.raft.members.voters;

@@ -29,6 +29,9 @@ class RestoredNode {
 
   /// Whether a joining node would accept the checkpoint of every group as a snapshot.
   bool has_valid_checkpoints() const;
+  std::uint64_t group_count() const { return start_times_.size(); }
+  /// The group's cluster time in the data that the cluster started with.
+  ClusterTime start_time(GroupId group) const { return start_times_[group.value]; }
   /// Of the first node.
   const machine::StateMachine& machine(GroupId group) const {
     return members_.front().node->group(group).machine();
@@ -56,6 +59,7 @@ class RestoredNode {
 
   Choices* choices_;
   Now now_;
+  std::vector<ClusterTime> start_times_;
   std::deque<Member> members_;
   ClientRef client_;
   std::optional<machine::Outcome> response_;

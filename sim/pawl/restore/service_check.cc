@@ -15,12 +15,12 @@
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
-#include "core/node/commit/transaction_driver.h"
 #include "core/recovery/resume.h"
 #include "core/recovery/suspension.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/restore/checks.h"
+#include "sim/pawl/restore/regroup_check.h"
 #include "sim/pawl/store/oracle.h"
 
 namespace pawl::sim {
@@ -57,10 +57,12 @@ class ServiceCheck {
         me_(me),
         timestamp_(highest_timestamp(me)),
         is_suspended_(!rebuilt.result.stale.empty() && rebuilt.result.level >= kStoreLevel) {
-    for (GroupId group; group.value < rebuilt.result.states.size(); group = group.next()) {
+    for (GroupId group; group.value < node.group_count(); group = group.next()) {
       for (const machine::Sequence& it : sequences_in(node.machine(group))) known_sequences_.insert(it.name);
       for (const auto& [name, log] : rebuilt.old.keys.logs())
         if (node.machine(group).keys().has_space(name.first)) known_spaces_.insert(name.first);
+    }
+    for (GroupId group; group.value < rebuilt.result.states.size(); group = group.next()) {
       for (const machine::Row& row : rebuilt.result.states[group.value].rows)
         if (const auto* lock = std::get_if<machine::Lock>(&row);
             lock != nullptr && rebuilt.lacks_writes(group))
@@ -173,7 +175,7 @@ class ServiceCheck {
   void finish_imports() {
     for (const std::string space : {"a", "b"}) {
       const commit::SpaceHead head =
-          node_.machine(rebuilt_.old.keys.group_of({space, ""})).keys().space(space).head();
+          node_.machine(model::group_of_name(space, node_.group_count())).keys().space(space).head();
       if (head.import_step == 0) continue;
       const machine::Query scan = store::operation({store::ScanKeysRequest{space}});
       if (const machine::Outcome outcome = node_.ask(scan); !has_failed_with(outcome, ErrorCode::Unsupported))
@@ -192,7 +194,7 @@ class ServiceCheck {
   void check_scans() {
     for (const std::string& space : known_spaces_) {
       std::set<std::string> stored;
-      for (GroupId group; group.value < rebuilt_.result.states.size(); group = group.next())
+      for (GroupId group; group.value < node_.group_count(); group = group.next())
         node_.machine(group).keys().space(space).for_each_live({}, [&](const store::VersionPtr& it) {
           if (!it->lifetime) stored.insert(it->key);
           return true;
@@ -289,7 +291,7 @@ class ServiceCheck {
     if (!rebuilt_.has_uncommitted_entries || rebuilt_.result.stale.empty()) return false;
     const machine::RequestKey key = machine::asked_by(request, machine::Edition::Current).key;
     // A request that goes through a coordinator is on record under another partition key.
-    const machine::RequestKey routed = machine::request_key(node::record_root(request), *request.key);
+    const machine::RequestKey routed = machine::request_key(machine::record_root(request), *request.key);
     for (const recovery::GroupState& state : rebuilt_.result.states)
       for (const machine::Row& row : state.rows)
         if (const auto* it = std::get_if<machine::RememberedRequest>(&row);
@@ -302,6 +304,8 @@ class ServiceCheck {
   void check_retry(const CallRecord& call) {
     const machine::Request& request = *call.request();
     if (!request.key || store::receipt_of(request.operation) != nullptr) return;
+    const bool is_regrouped = node_.group_count() != rebuilt_.result.states.size();
+    if (is_regrouped && !suits_group_count(request, node_.group_count())) return;
     const machine::Outcome outcome = node_.ask(request);
     PAWL_SOMETIMES("restore.lost-write-is-retried", has_failed_with(outcome, ErrorCode::KeyExpired));
     if (has_failed_with(outcome, ErrorCode::KeyExpired) || has_failed_with(outcome, ErrorCode::AlreadyDone))

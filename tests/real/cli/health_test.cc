@@ -67,7 +67,7 @@ TEST_F(HealthTest, GrowingASingleGroupWarns) {
   status(1).mutable_members()->DeleteSubrange(1, 2);
   EXPECT_EQ(growth_warning(status(1), MemberAction::Add), "");
   status(1).set_group_count(1);
-  EXPECT_TRUE(growth_warning(status(1), MemberAction::Add).contains("permanent"));
+  EXPECT_TRUE(growth_warning(status(1), MemberAction::Add).contains("pawld recover --groups"));
   EXPECT_EQ(growth_warning(status(1), MemberAction::Remove), "");
 }
 
