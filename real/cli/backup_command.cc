@@ -218,12 +218,29 @@ void tell_members_of(const Flags& flags, const backup::Contents& contents) {
   call_each_member(flags, "/pawl.v1.Backups/Record", request, reply, [](std::uint64_t, const auto&) {});
 }
 
+/// Returns where the file is afterwards.
+std::expected<std::string, Failure> upload_backup(const std::string& path, const std::string& command,
+                                                  bool rotates) {
+  // Of the backups whose upload failed, only the newest stays.
+  if (const auto deleted = rotates ? delete_old_backups(path, 1) : std::expected<void, Failure>(); !deleted)
+    fmt::print(stderr, "pawl: warning: {}\n", deleted.error().what);
+  if (const auto uploaded = run_for_backup(command, path); !uploaded)
+    return std::unexpected(
+        Failure{EndNoted::is_wanted() ? EndNoted::exit_code() : kExitDisk,
+                fmt::format("saved {}, but the upload command {}; the backup does not count as stored", path,
+                            uploaded.error())});
+  return rotates ? keep_uploaded_backup(path) : path;
+}
+
 }  // namespace
 
-int run_backup(const Flags& flags, const std::string& target, std::optional<std::uint64_t> keep) {
-  const auto path = keep ? next_backup_path(target) : target;
+int run_backup(const Flags& flags, const std::string& target, std::optional<std::uint64_t> keep,
+               const RemoteCommands& remote) {
+  const bool uploads = !remote.upload.empty();
+  auto path = keep ? next_backup_path(target, uploads) : target;
   const auto report = [&](const BackupResult& result) {
-    return report_backup(flags.format, "saved", path.value_or(""), result, target == backup::kStandardStream);
+    return report_backup(flags.format, uploads ? "saved and uploaded" : "saved", path.value_or(""), result,
+                         target == backup::kStandardStream);
   };
   if (!path) return report(std::unexpected(path.error()));
   if (target.empty())
@@ -233,8 +250,12 @@ int run_backup(const Flags& flags, const std::string& target, std::optional<std:
   const std::optional<BackupResult> result = save_backup(flags, *path);
   if (!result) return EndNoted::exit_code();
   if (!*result) return report(*result);
+  if (uploads) path = upload_backup(*path, remote.upload, keep.has_value());
+  if (!path) return report(std::unexpected(path.error()));
   tell_members_of(flags, **result);
-  if (const auto deleted = keep ? delete_old_backups(*path, *keep) : std::expected<void, Failure>(); !deleted)
+  if (const auto deleted =
+          keep ? delete_old_backups(*path, *keep, remote.prune) : std::expected<void, Failure>();
+      !deleted)
     return report(std::unexpected(deleted.error()));
   return report(*result);
 }

@@ -3,6 +3,7 @@
 #include <absl/time/clock.h>
 #include <absl/time/time.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <chrono>
@@ -14,6 +15,8 @@
 #include <vector>
 
 #include "real/backup/file.h"
+#include "real/cli/backup_upload.h"
+#include "real/disk/durable_file.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -51,16 +54,28 @@ std::optional<std::string> cluster_of_backup(const std::filesystem::path& file) 
 
 }  // namespace
 
-std::expected<std::string, Failure> next_backup_path(const std::string& directory) {
+std::expected<std::string, Failure> next_backup_path(const std::string& directory, bool awaits_upload) {
   if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
     return std::unexpected(
         Failure{kExitUsage, fmt::format("--keep needs a directory, and '{}' is none", directory)});
-  return (std::filesystem::path(directory) /
-          absl::FormatTime(kBackupNameFormat, absl::Now(), absl::UTCTimeZone()))
-      .string();
+  std::filesystem::path path(directory);
+  if (awaits_upload) {
+    path /= "pending";
+    if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return std::unexpected(cannot("create", path));
+  }
+  return (path / absl::FormatTime(kBackupNameFormat, absl::Now(), absl::UTCTimeZone())).string();
 }
 
-std::expected<void, Failure> delete_old_backups(const std::string& newest, std::uint64_t keep) {
+std::expected<std::string, Failure> keep_uploaded_backup(const std::string& path) {
+  const std::filesystem::path pending(path);
+  const std::filesystem::path kept = pending.parent_path().parent_path() / pending.filename();
+  if (::rename(pending.c_str(), kept.c_str()) != 0)
+    return std::unexpected(cannot("move the uploaded backup to", kept));
+  return kept.string();
+}
+
+std::expected<void, Failure> delete_old_backups(const std::string& newest, std::uint64_t keep,
+                                                const std::string& prune) {
   const std::filesystem::path kept(newest);
   const std::optional<std::string> cluster = cluster_of_backup(kept);
   std::vector<std::filesystem::path> own;
@@ -82,7 +97,11 @@ std::expected<void, Failure> delete_old_backups(const std::string& newest, std::
   std::ranges::sort(own, {}, [&](const std::filesystem::path& path) {
     return std::pair(path.filename() < kept.filename(), path.filename());
   });
-  for (std::size_t i = 0; own.size() - i >= keep; ++i) unwanted.push_back(own[i]);
+  std::expected<void, std::string> pruned;
+  for (std::size_t i = 0; own.size() - i >= keep && pruned; ++i) {
+    if (!prune.empty()) pruned = run_for_backup(prune, own[i]);
+    if (pruned) unwanted.push_back(own[i]);
+  }
   for (const std::filesystem::path& path : unwanted)
     if (!error) std::filesystem::remove(path, error);
   if (foreign_count > 0)
@@ -90,6 +109,10 @@ std::expected<void, Failure> delete_old_backups(const std::string& newest, std::
                "pawl: warning: the directory also has backups that are unreadable or of another cluster "
                "({}); they are never deleted\n",
                foreign_count);
+  if (!pruned)
+    return std::unexpected(Failure{
+        kExitDisk, fmt::format("saved and uploaded {}, but the prune command {}; the next run repeats it",
+                               newest, pruned.error())});
   if (!error) return {};
   return std::unexpected(Failure{
       kExitDisk, fmt::format("saved {}, but cannot delete older backups: {}", newest, error.message())});

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <utility>
@@ -90,6 +91,24 @@ std::expected<void, std::string> read_import(const TransferWords& words, Command
   return {};
 }
 
+/// The variables are for scheduled backups, so they count only with --keep.
+std::expected<RemoteCommands, std::string> read_remote_commands(const TransferWords& words) {
+  const bool rotates = words.options.contains("--keep");
+  const auto text_of = [&](const std::string& option, const char* variable) -> std::string {
+    const char* inherited = rotates ? std::getenv(variable) : nullptr;
+    return words.option(option).value_or(inherited != nullptr ? inherited : "");
+  };
+  RemoteCommands remote{text_of("--upload", "PAWL_BACKUP_UPLOAD"), text_of("--prune", "PAWL_BACKUP_PRUNE")};
+  for (const char* option : {"--upload", "--prune"})
+    if (const auto text = words.option(option); text && text->find_first_not_of(" \t\n") == std::string::npos)
+      return std::unexpected(fmt::format("{} needs a command", option));
+  if (!remote.upload.empty() && words.argument == "-")
+    return std::unexpected("--upload needs a file or a directory, not standard output");
+  if (!remote.prune.empty() && (remote.upload.empty() || !rotates))
+    return std::unexpected("--prune needs --upload and --keep");
+  return remote;
+}
+
 std::expected<Command, std::string> read_backup(const TransferWords& words) {
   Command command;
   command.verb = Verb::Backup;
@@ -99,6 +118,9 @@ std::expected<Command, std::string> read_backup(const TransferWords& words) {
     if (!count || *count < 1) return std::unexpected("--keep must be a number of backups, at least 1");
     command.keep = static_cast<std::uint64_t>(*count);
   }
+  auto remote = read_remote_commands(words);
+  if (!remote) return std::unexpected(remote.error());
+  command.remote = *std::move(remote);
   return command;
 }
 

@@ -49,6 +49,17 @@ spec:
                 - backup
                 - /var/lib/pawl-backups
                 - --keep={{ .Values.backup.keep | default 48 | int }}
+                {{- with .Values.backup.upload }}
+                - {{ printf "--upload=%s" (replace "$" "$$" .) | quote }}
+                {{- end }}
+                {{- with .Values.backup.prune }}
+                {{- $_ := required "backup.prune needs backup.upload" $.Values.backup.upload }}
+                - {{ printf "--prune=%s" (replace "$" "$$" .) | quote }}
+                {{- end }}
+              {{- with .Values.backup.envSecretName }}
+              envFrom:
+                - secretRef: {name: {{ quote . }}}
+              {{- end }}
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true
