@@ -99,6 +99,7 @@ std::expected<node::Options, Failure> DataDirectory::prepare(const std::vector<n
     options.cache_bytes = std::uint64_t{config_.numbers.cache_mb} << 20U;
   }
   options.retention = retention_for(*folder_, options.retention);
+  options.zone = config_.zone;
   options.raft.may_be_old = may_be_old_;
   if (auto checked = check_restored_voter(*folder_, provenance_, options.raft, boots.front().raft); !checked)
     return std::unexpected(checked.error());

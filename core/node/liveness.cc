@@ -23,7 +23,7 @@ Reach compare_reach(const Pulse& pulse, std::uint64_t own) {
 
 }  // namespace
 
-bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
+bool Liveness::hear(NodeId member, Instant now, const Pulse& pulse) {
   const bool is_news = !is_alive(member, pulse.life);
   if (pulse.is_busy) {
     Peer& busy = peers_[member];
@@ -48,7 +48,16 @@ bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
           .reach_since = is_news || reach != peer.reach ? now : peer.reach_since,
           .has_room_since = pulse.is_tight ? kNever : std::min(peer.has_room_since, now),
           .busy_at = peer.busy_at};
+  if (pulse.zone.empty())
+    zones_.erase(node_of(member));
+  else
+    zones_[node_of(member)] = pulse.zone;
   return is_news;
+}
+
+std::string_view Liveness::zone_of(NodeId member) const {
+  const auto found = zones_.find(node_of(member));
+  return found == zones_.end() ? std::string_view() : found->second;
 }
 
 void Liveness::discount(const Stall& stall) {

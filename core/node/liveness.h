@@ -4,9 +4,12 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
+#include <string_view>
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/node/zones.h"
 #include "core/raft/configuration.h"
 
 namespace pawl::node {
@@ -24,6 +27,8 @@ struct Pulse {
   bool is_busy = false;
   /// Its disk quota is reached, so as a leader it would refuse writes that others may have space for.
   bool is_tight = false;
+  /// As Options::zone.
+  std::string zone{};
 };
 
 /// A host stops speaking for a node whose step has taken this long: that node may never return.
@@ -44,7 +49,7 @@ class Liveness {
   explicit Liveness(Duration timeout) : timeout_(timeout) {}
 
   /// True if that is news: the member was taken for dead, or it is another process now.
-  bool hear(NodeId member, Instant now, Pulse pulse);
+  bool hear(NodeId member, Instant now, const Pulse& pulse);
   /// As raft::Raft::discount.
   void discount(const Stall& stall);
   /// Its connection has ended.
@@ -67,6 +72,9 @@ class Liveness {
   /// Since when its disk quota has had room; kNever: it has none.
   Instant has_room_since(NodeId member) const { return of(member).has_room_since; }
   bool has_tight_peer(Instant now) const;
+  /// By its last pulse.
+  std::string_view zone_of(NodeId member) const;
+  bool has_peer_with_zone() const { return !zones_.empty(); }
   /// Of its last busy pulse; long ago if there was none.
   Instant busy_at(NodeId member) const { return of(member).busy_at; }
   /// The latest of all members.
@@ -100,6 +108,8 @@ class Liveness {
   std::uint64_t reach_ = 0;
   Instant last_busy_at_{INT64_MIN / 2};
   std::map<NodeId, Peer> peers_;
+  /// Only of the nodes that have one.
+  Zones zones_;
 };
 
 }  // namespace pawl::node

@@ -131,7 +131,9 @@ void Node::step_the_only(std::vector<Input>&& inputs, Work& work) {
   const Instant now = work.now.monotonic;
   for (const Input& input : inputs) overhear(input, now);
   const bool has_rounds = !raft_of(kFirstGroup).settled_members().members.annex.empty() ||
-                          disk_quota_.is_reached() || tight_since_ != kNever || liveness_.has_tight_peer(now);
+                          disk_quota_.is_reached() || tight_since_ != kNever ||
+                          liveness_.has_tight_peer(now) || !options_.zone.empty() ||
+                          liveness_.has_peer_with_zone();
   if (has_rounds) {
     is_retiring_ = place.group.is_retiring();
     make_rounds(work);

@@ -184,13 +184,14 @@ class Node {
   void take(Retire input);
 
   // rounds.cc: what a node does of its own accord.
-  void hear(NodeId member, Instant now, Pulse pulse);
+  void hear(NodeId member, Instant now, const Pulse& pulse);
   void miss(NodeId member);
   void make_rounds(Work& work);
   void send_pulses(Work& work);
   bool can_lead(Instant now) const;
   void follow_placement();
   bool awaits_first_placement() const;
+  Zones unrecorded_zones() const;
   void mind_the_first(const Steward& steward, Instant now);
   void end_the_change(const Steward& steward, Instant now);
   bool mind(GroupId id, const Steward& steward, Instant now);

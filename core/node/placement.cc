@@ -6,10 +6,12 @@
 #include <iterator>
 #include <map>
 #include <numeric>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/base/member_id.h"
@@ -21,7 +23,8 @@ constexpr std::size_t kSeatsMax = 16;
 static_assert(kNodesMax <= kSeatsMax);
 
 // An annex is: replicas (1 byte), how many nodes (1), each node (4) with its priority (1), the seats of each
-// group (2); the least significant byte first.
+// group (2); the least significant byte first. If any node has a zone, the zone of each node follows: its
+// length (1) and its name.
 constexpr std::size_t kNodeBytes = 4;
 constexpr std::size_t kSeatBytes = 2;
 
@@ -35,6 +38,19 @@ std::uint64_t take_number(std::size_t bytes, std::string_view& from) {
     number |= std::uint64_t{static_cast<unsigned char>(from[at])} << (8 * at);
   from.remove_prefix(bytes);
   return number;
+}
+
+/// None unless `from` is empty or has exactly `count` zones.
+std::optional<std::vector<std::string>> read_zones(std::uint64_t count, std::string_view from) {
+  std::vector<std::string> zones(count);
+  if (from.empty()) return zones;
+  for (std::string& zone : zones) {
+    const std::uint64_t length = from.empty() ? UINT64_MAX : take_number(1, from);
+    if (length > from.size() || !is_valid_zone(from.substr(0, length))) return std::nullopt;
+    zone = from.substr(0, length);
+    from.remove_prefix(length);
+  }
+  return from.empty() ? std::optional(std::move(zones)) : std::nullopt;
 }
 
 std::uint16_t seat(std::size_t place) { return static_cast<std::uint16_t>(1U << place); }
@@ -65,18 +81,25 @@ void Placement::take_over(const std::string& annex, std::uint64_t groups) {
   const auto all = static_cast<Seats>((1U << members_.size()) - 1);
   seats_.assign(groups, all);
   priorities_.assign(members_.size(), kPriorityUsual);
+  zones_.assign(members_.size(), "");
   std::string_view rest = annex;
   const std::uint64_t said = rest.size() < 2 ? 0 : take_number(1, rest);
   const std::uint64_t count = said == 0 ? 0 : take_number(1, rest);
-  is_said_ = said != 0 && count <= kSeatsMax && rest.size() == count * (kNodeBytes + 1) + groups * kSeatBytes;
+  const std::uint64_t table_bytes = count * (kNodeBytes + 1) + groups * kSeatBytes;
+  const auto zones = said != 0 && count <= kSeatsMax && rest.size() >= table_bytes
+                         ? read_zones(count, rest.substr(table_bytes))
+                         : std::nullopt;
+  is_said_ = zones.has_value();
   bool is_current = is_said_;
-  if (is_said_) {
+  if (zones) {
     replicas_ = said;
     std::vector<Seats> now;
     while (now.size() < count) {
       now.push_back(seat_of({take_number(kNodeBytes, rest)}));
       const std::uint64_t priority = std::min(take_number(1, rest), kPriorityMax);
-      if (now.back() != 0) priorities_[first_of(now.back())] = priority;
+      if (now.back() == 0) continue;
+      priorities_[first_of(now.back())] = priority;
+      zones_[first_of(now.back())] = (*zones)[now.size() - 1];
     }
     is_current = count == members_.size() && std::ranges::find(now, 0) == now.end();
     for (Seats& seats : seats_) {
@@ -87,26 +110,65 @@ void Placement::take_over(const std::string& annex, std::uint64_t groups) {
     }
     seats_.front() = all;
   }
-  const std::uint64_t wanted = std::min<std::uint64_t>(replicas_, members_.size());
-  const auto is_full = [&](Seats seats) { return count_of(seats) == wanted; };
+  find_zone_limit();
+  const auto is_full = [&](Seats seats) {
+    return count_of(seats) == wanted_replicas() && (over_zone_limit(seats) & seats) == 0;
+  };
   // What an operator has moved stays where it is, even or not.
   if (is_current && std::all_of(seats_.begin() + 1, seats_.end(), is_full)) return;
   fill();
   even_out();
 }
 
+std::uint64_t Placement::wanted_replicas() const {
+  return std::min<std::uint64_t>(replicas_, members_.size());
+}
+
+/// The limit is the largest minority, or else the lowest that leaves room for all replicas.
+void Placement::find_zone_limit() {
+  std::map<std::string_view, Seats> by_name;
+  for (std::size_t place = 0; place < zones_.size(); ++place) by_name[zones_[place]] |= seat(place);
+  const std::uint64_t without_zone = count_of(by_name[""]);
+  by_name.erase("");
+  zone_seats_.clear();
+  for (const auto& [name, seats] : by_name) zone_seats_.push_back(seats);
+  const auto room = [&] {
+    std::uint64_t total = without_zone;
+    for (const Seats seats : zone_seats_) total += std::min(count_of(seats), zone_limit_);
+    return total;
+  };
+  zone_limit_ = (std::max(wanted_replicas(), kReplicasMin) - 1) / 2;
+  while (room() < wanted_replicas()) ++zone_limit_;
+}
+
+Placement::Seats Placement::over_zone_limit(Seats seats) const {
+  Seats over = 0;
+  for (const Seats zone : zone_seats_) {
+    const std::uint64_t taken = count_of(zone & seats);
+    if (taken >= zone_limit_) over |= taken > zone_limit_ ? zone : static_cast<Seats>(zone & ~seats);
+  }
+  return over;
+}
+
 /// Each group gets as many nodes as it is to have: who holds least comes, and who holds most goes.
 void Placement::fill() {
-  const std::uint64_t wanted = std::min<std::uint64_t>(replicas_, members_.size());
+  find_zone_limit();
+  const std::uint64_t wanted = wanted_replicas();
   std::vector<std::uint64_t> held = count_held();
   for (Seats& seats : std::span(seats_).subspan(1)) {
-    while (count_of(seats) != wanted) {
-      const bool goes = count_of(seats) > wanted;
+    while (true) {
+      const Seats over = over_zone_limit(seats);
+      const Seats crowded = over & seats;
+      PAWL_SOMETIMES("node.placement-takes-a-replica-from-a-zone", crowded != 0);
+      if (crowded == 0 && count_of(seats) == wanted) break;
+      const bool goes = crowded != 0 || count_of(seats) > wanted;
+      const Seats candidates = crowded != 0 ? crowded : goes ? seats : static_cast<Seats>(~(seats | over));
       std::size_t best = held.size();
       for (std::size_t place = 0; place < held.size(); ++place) {
-        if (sits(place, seats) != goes) continue;
+        if (!sits(place, candidates)) continue;
         if (best == held.size() || (goes ? held[place] > held[best] : held[place] < held[best])) best = place;
       }
+      PAWL_CHECK(best < held.size());
       seats ^= seat(best);
       goes ? --held[best] : ++held[best];
     }
@@ -115,6 +177,7 @@ void Placement::fill() {
 
 /// Only from who has more than its share to who has less: the first has a group that the second lacks.
 void Placement::even_out() {
+  if (has_zones()) return even_out_within_zone_limit();
   std::vector<std::uint64_t> held = count_held();
   const std::uint64_t all = std::accumulate(held.begin(), held.end(), std::uint64_t{0});
   std::vector<std::size_t> fullest(held.size());
@@ -135,6 +198,27 @@ void Placement::even_out() {
       }
     }
   }
+}
+
+/// Zones can rule out equal shares. This ends when no single move helps, and so with equal shares in each
+/// zone.
+void Placement::even_out_within_zone_limit() {
+  std::vector<std::uint64_t> held = count_held();
+  const auto move_some = [&](std::size_t from, std::size_t to) {
+    const std::uint64_t before = held[from];
+    for (std::size_t id = 1; id < seats_.size() && held[from] >= held[to] + 2; ++id) {
+      if (!sits(from, seats_[id]) || sits(to, seats_[id])) continue;
+      const Seats rest = seats_[id] ^ seat(from);
+      if (sits(to, over_zone_limit(rest))) continue;
+      seats_[id] = rest | seat(to);
+      --held[from];
+      ++held[to];
+    }
+    return held[from] != before;
+  };
+  for (bool has_moved = true; std::exchange(has_moved, false);)
+    for (std::size_t from = 0; from < held.size(); ++from)
+      for (std::size_t to = 0; to < held.size(); ++to) has_moved = move_some(from, to) || has_moved;
 }
 
 /// The groups of the same nodes go to them in turn. That leaves a few too many with some.
@@ -235,6 +319,19 @@ std::vector<NodeId> Placement::foremost(std::vector<NodeId> members) const {
   return members;
 }
 
+std::string_view Placement::zone_of(NodeId member) const {
+  const Seats own = seat_of(node_of(member));
+  return own == 0 ? std::string_view() : zones_[first_of(own)];
+}
+
+bool Placement::has_zones() const { return !zone_seats_.empty(); }
+
+bool Placement::is_zone_full(std::span<const NodeId> voters, NodeId member) const {
+  Seats seats = 0;
+  for (const NodeId voter : voters) seats |= seat_of(node_of(voter));
+  return (over_zone_limit(seats) & seat_of(node_of(member))) != 0;
+}
+
 std::string Placement::annex() const {
   std::string annex;
   if (!is_said_ && (members_.size() <= replicas_ || seats_.size() == 1)) return annex;
@@ -245,7 +342,23 @@ std::string Placement::annex() const {
     put_number(priority_of(member), 1, annex);
   }
   for (const Seats seats : seats_) put_number(seats, kSeatBytes, annex);
+  if (!has_zones()) return annex;
+  for (const std::string& zone : zones_) {
+    put_number(zone.size(), 1, annex);
+    annex += zone;
+  }
   return annex;
+}
+
+std::string Placement::annex_after(const Zones& changes) const {
+  Placement next = *this;
+  for (const auto& [node, zone] : changes)
+    if (const Seats own = seat_of(node); own != 0) next.zones_[first_of(own)] = zone;
+  if (next.zones_ == zones_) return annex();
+  next.is_said_ = true;
+  next.fill();
+  next.even_out();
+  return next.annex();
 }
 
 std::expected<std::string, std::string> Placement::annex_after(const MoveGroup& order) const {
@@ -265,6 +378,10 @@ std::expected<std::string, std::string> Placement::annex_after(const MoveGroup& 
   }
   Placement next = *this;
   for (const NodeId node : {order.from, order.to}) next.seats_[order.group.value] ^= seat_of(node);
+  if ((over_zone_limit(next.seats_[order.group.value]) & seat_of(order.to)) != 0)
+    return std::unexpected(
+        "zone " + std::string(zone_of(order.to)) + " would have too many replicas of " + group +
+        ": move it to another node of the zone that it leaves, or to a zone with " + "fewer of its replicas");
   return next.annex();
 }
 

@@ -10,13 +10,18 @@
 //     1     . x x x                      . . x x x
 //     2     x . x x          ->          . . x x x     and so on, until no node holds
 //     3     x x . x                      x x . x .     two more than another
+//
+// Zones come before even shares: no zone gets half of a group's replicas, unless the members leave no choice.
 
 #include <cstdint>
 #include <expected>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/node/zones.h"
 #include "core/raft/configuration.h"
 
 namespace pawl::node {
@@ -62,6 +67,11 @@ class Placement {
   std::uint64_t priority_of(NodeId member) const;
   /// Those of `members` that none of the others outranks.
   std::vector<NodeId> foremost(std::vector<NodeId> members) const;
+  /// Of the node that `member` is; empty if it has none.
+  std::string_view zone_of(NodeId member) const;
+  bool has_zones() const;
+  /// Whether the zone of `member` already has as many of a group's `voters` as it may.
+  bool is_zone_full(std::span<const NodeId> voters, NodeId member) const;
 
   /// For Configuration::annex. Empty as long as all groups are on all nodes and nobody has said anything.
   std::string annex() const;
@@ -71,6 +81,8 @@ class Placement {
   std::expected<std::string, std::string> annex_after(const MoveGroup& order) const;
   std::expected<std::string, std::string> annex_after(const SetReplicas& order) const;
   std::expected<std::string, std::string> annex_after(const SetPriority& order) const;
+  /// The annex after these members have changed their zones. Needs feature level 5.
+  std::string annex_after(const Zones& changes) const;
 
  private:
   /// A bit for each of members_.
@@ -79,6 +91,11 @@ class Placement {
   void take_over(const std::string& annex, std::uint64_t groups);
   void fill();
   void even_out();
+  void even_out_within_zone_limit();
+  std::uint64_t wanted_replicas() const;
+  void find_zone_limit();
+  /// The seats that would give their zone more than zone_limit_ of these, if they are or were among them.
+  Seats over_zone_limit(Seats seats) const;
   void choose_leaders(const raft::Configuration& first);
   bool pass_a_lead_on(std::size_t from, const std::vector<Seats>& able, std::vector<std::uint64_t>& leads);
   Seats foremost(Seats seats) const;
@@ -92,6 +109,11 @@ class Placement {
   std::vector<NodeId> members_;
   /// Of each of them.
   std::vector<std::uint64_t> priorities_;
+  std::vector<std::string> zones_;
+  /// The seats of each zone.
+  std::vector<Seats> zone_seats_;
+  /// The most replicas of one group that a zone may have.
+  std::uint64_t zone_limit_ = 1;
   /// By group.
   std::vector<Seats> seats_;
   /// By group: a place in members_; behind the last: nobody.

@@ -1,5 +1,6 @@
 // What a node does of its own accord, once in a heartbeat interval: it tells the others that it is there, and
-// looks after some of the groups that it leads. With one group it need not, unless there are priorities.
+// looks after some of the groups that it leads. With one group it need not, unless there are priorities or
+// zones.
 
 #include <algorithm>
 #include <utility>
@@ -21,7 +22,7 @@ constexpr std::uint64_t kLooksPerStep = 4;
 
 }  // namespace
 
-void Node::hear(NodeId member, Instant now, Pulse pulse) {
+void Node::hear(NodeId member, Instant now, const Pulse& pulse) {
   if (!liveness_.hear(member, now, pulse)) return;
   // It knows nothing of what rests; and who rests under its earlier process must know that this has ended.
   for (GroupId id{1}; id.value < places_.size(); id = id.next()) {
@@ -99,7 +100,8 @@ void Node::send_pulses(Work& work) {
   Pulse pulse{.life = options_.life,
               .can_lead = can_lead(work.now.monotonic),
               .reach = liveness_.reach(),
-              .is_tight = tight_since_ != kNever};
+              .is_tight = tight_since_ != kNever,
+              .zone = options_.zone};
   for (const NodeId member : members.members()) {
     if (member == options_.raft.self) continue;
     std::vector<PeerMessage>& mail = mail_to(member, work.effects.send);
@@ -122,6 +124,19 @@ bool Node::can_lead(Instant now) const {
   return liveness_.has_quorum(first.members(), options_.raft.self);
 }
 
+/// A node that is down keeps the zone that it had.
+Zones Node::unrecorded_zones() const {
+  Zones changes;
+  if (placed_by_.level < kUndoLevel) return changes;
+  for (const NodeId member : placed_by_.members()) {
+    const bool is_self = member == options_.raft.self;
+    const std::string_view zone = is_self ? options_.zone : liveness_.zone_of(member);
+    if ((is_self || liveness_.is_alive(member)) && zone != placement_.zone_of(member))
+      changes.emplace(node_of(member), zone);
+  }
+  return changes;
+}
+
 void Node::mind_the_first(const Steward& steward, Instant now) {
   const raft::Raft& first = raft_of(kFirstGroup);
   // Who is handed it so that the one before can be removed must have time for that.
@@ -129,11 +144,11 @@ void Node::mind_the_first(const Steward& steward, Instant now) {
   if (!first.is_leader() || first.members_since() > first.status().commit) return;
   if (first.members().is_joint()) {
     if (!first.options().ends_changes) end_the_change(steward, now);
-  } else if (!is_placement_written_) {
+  } else if (const Zones zones = unrecorded_zones(); !is_placement_written_ || !zones.empty()) {
     // So that the next node that comes or goes moves groups from where they are.
     PAWL_SOMETIMES("node.placement-is-written-down");
     raft::Configuration members = first.members();
-    members.annex = placement_.annex();
+    members.annex = placement_.annex_after(zones);
     if (!members.annex.empty()) give(kFirstGroup, ChangeMembers{std::move(members)});
   } else if (steward.is_outranked()) {
     PAWL_SOMETIMES("node.leader-is-outranked");

@@ -98,12 +98,15 @@ std::vector<NodeId> Steward::wanted_voters(GroupId id, const raft::Configuration
   std::ranges::copy_if(wanted_.voters, std::back_inserter(voters),
                        [&](NodeId it) { return is_placed(id, it); });
   for (const NodeId it : now.voters)
-    if (voters.size() < placement_.replicas() && votes(it) && !is_placed(id, it)) voters.push_back(it);
+    if (voters.size() < placement_.replicas() && votes(it) && !is_placed(id, it) &&
+        !placement_.is_zone_full(voters, it))
+      voters.push_back(it);
   while (voters.size() < std::min<std::uint64_t>(placement_.replicas(), wanted_.voters.size())) {
     PAWL_SOMETIMES("node.bystander-steps-in-for-who-does-not-vote");
     // Who has begun to learn, else who is there; and not the same one for all groups.
     const auto rank = [&](NodeId it) {
-      return std::tuple(std::ranges::find(voters, it) != voters.end(), !now.is_member(it), !is_alive(it),
+      return std::tuple(std::ranges::find(voters, it) != voters.end(), placement_.is_zone_full(voters, it),
+                        placement_.has_zones() && !now.is_voter(it), !now.is_member(it), !is_alive(it),
                         (node_of(it).value + id.value) % wanted_.voters.size());
     };
     voters.push_back(std::ranges::min(wanted_.voters, {}, rank));

@@ -317,13 +317,14 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
             out.set_last(rest.last.value);
             out.set_life(rest.life);
           },
-          [&](node::Pulse pulse) {
+          [&](const node::Pulse& pulse) {
             to.mutable_pulse()->set_life(pulse.life);
             to.mutable_pulse()->set_can_lead(pulse.can_lead);
             to.mutable_pulse()->set_misses_receiver(pulse.misses_receiver);
             to.mutable_pulse()->set_reach(pulse.reach);
             to.mutable_pulse()->set_is_busy(pulse.is_busy);
             to.mutable_pulse()->set_is_tight(pulse.is_tight);
+            to.mutable_pulse()->set_zone(pulse.zone);
           },
           [&](node::HoldOn word) { to.mutable_hold_on()->set_term(word.term.value); },
           [&](const node::ReadRound& round) { write_read_round(round, *to.mutable_read_round()); },
@@ -368,12 +369,14 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
     case proto::PeerMessage::kHoldOn: return node::HoldOn{.term = {from.hold_on().term()}};
     case proto::PeerMessage::kReadRound: return read_read_round(from.read_round());
     case proto::PeerMessage::kPulse:
+      if (!node::is_valid_zone(from.pulse().zone())) return wrong("Pulse.zone: invalid name");
       return node::Pulse{.life = from.pulse().life(),
                          .can_lead = from.pulse().can_lead(),
                          .misses_receiver = from.pulse().misses_receiver(),
                          .reach = from.pulse().reach(),
                          .is_busy = from.pulse().is_busy(),
-                         .is_tight = from.pulse().is_tight()};
+                         .is_tight = from.pulse().is_tight(),
+                         .zone = from.pulse().zone()};
     // Batches are no single messages (forwarded.h).
     case proto::PeerMessage::kForwardedRequests:
     case proto::PeerMessage::kForwardedNumbers:

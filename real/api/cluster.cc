@@ -44,6 +44,15 @@ void write_member(const MemberStatus& member, v1::Member& out) {
   out.set_priority(member.priority);
   out.set_match_index(member.match.value);
   out.set_clock_offset_ms(member.clock_offset.value_or(Duration{}).ns / milliseconds(1).ns);
+  out.set_zone(member.zone);
+}
+
+void write_zone(const node::ZoneReport& zone, v1::Zone& out) {
+  out.set_name(zone.name);
+  for (const NodeId node : zone.nodes) out.add_nodes(node.value);
+  out.set_groups_at_risk(zone.groups_at_risk);
+  out.set_cause(std::string(name_of(zone.risk)));
+  out.set_explanation(zone.explanation);
 }
 
 std::string digest_text(const Digest& digest) {
@@ -104,6 +113,8 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_life(from.lineage.life);
   to.set_cache_room_bytes(from.cache_room_bytes);
   to.set_waiting(from.lineage.waiting);
+  to.set_zone(from.zone);
+  for (const node::ZoneReport& zone : from.zones) write_zone(zone, *to.add_zones());
   for (const RejectedPeer& peer : from.rejected_peers) {
     v1::RejectedPeer& out = *to.add_rejected_peers();
     out.set_id(peer.id.value);

@@ -53,6 +53,7 @@ struct Arguments {
   std::optional<std::string> slots;
   std::optional<std::string> guard;
   std::optional<std::string> times;
+  std::optional<std::string> zone;
   std::optional<bool> cycle;
   bool clock = false;
   bool create = false;
@@ -126,6 +127,7 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       value = &sorted.key;
     if (word == "--to" && usage.verb == Verb::Leader) value = &sorted.to;
     if (word == "--owner" && usage.arguments.find("--owner") != std::string_view::npos) value = &sorted.owner;
+    if (word == "--zone" && usage.verb == Verb::Health) value = &sorted.zone;
     if (word == "--wait" && locks) value = &sorted.wait;
     if (word == "--slots" && locks) value = &sorted.slots;
     if (word == "--times" && usage.verb == Verb::WatchLock) value = &sorted.times;
@@ -233,7 +235,7 @@ std::optional<std::expected<MemberCommand, std::string>> read_admin_words(Verb v
     case Verb::Member: return read_member_words(arguments.plain);
     case Verb::Group: return read_group_words(arguments.plain);
     case Verb::Leader: return read_leader_words(arguments.plain, arguments.to);
-    case Verb::Health: return read_health_words(arguments.plain);
+    case Verb::Health: return read_health_words(arguments.plain, arguments.zone);
     case Verb::Upgrade: return read_upgrade_words(arguments.plain);
     default: return std::nullopt;
   }

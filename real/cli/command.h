@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/machine/operation.h"
+#include "real/cli/backup_upload.h"
 #include "real/cli/lock_command.h"
 #include "real/cli/member_command.h"
 #include "real/cli/words.h"
@@ -108,6 +109,7 @@ struct Command {
   std::optional<std::int64_t> skip{};
   /// Backup: how many remain in the directory.
   std::optional<std::uint64_t> keep{};
+  RemoteCommands remote{};
   /// For standard error: how words that may have been meant otherwise were read.
   std::vector<std::string> notes{};
 };

@@ -19,6 +19,7 @@
 #include "real/base/failure.h"
 #include "real/base/store_limits.h"
 #include "real/cli/member_checks.h"
+#include "real/cli/zone_health.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -127,6 +128,7 @@ std::vector<std::string> health_warnings(const Survey& survey) {
         "a transaction has held its keys for {} s; the log names them. If every group has a quorum, "
         "run `pawl upgrade finalize`",
         oldest_hold_ms / 1000));
+  std::ranges::move(zone_warnings(survey), std::back_inserter(warnings));
   add_clock_warnings(survey, warnings);
   add_expired_keys_warning(survey, warnings);
   return warnings;
@@ -141,6 +143,9 @@ std::string health_text(const Survey& survey, const HealthSummary& summary) {
         kRow, id, state_of_node(node), fmt::format("{}/{}", node.groups - node.groups_behind, node.groups),
         node.responds ? std::to_string(node.lag) : "-", summary.stoppable.contains(id) ? "yes" : "no");
   }
+  for (const auto& [zone, nodes] : zones_in(survey))
+    text += fmt::format("zone {}: node{} {}; {} to stop\n", zone, nodes.size() > 1 ? "s" : "",
+                        fmt::join(nodes, ", "), can_stop(survey, nodes) ? "safe" : "not safe");
   std::map<std::string_view, std::vector<std::size_t>> by_state;
   for (std::size_t id = 0; id < survey.groups.size(); ++id)
     by_state[state_of_group(survey.groups[id])].push_back(id);
@@ -170,6 +175,8 @@ Json health_json(const Survey& survey, const HealthSummary& summary) {
                              {"groups_behind", node.groups_behind},
                              {"lag", node.responds ? Json(node.lag) : Json(nullptr)}});
   }
+  for (const auto& [zone, nodes] : zones_in(survey))
+    json["zones"].push_back({{"name", zone}, {"nodes", nodes}, {"safe_to_stop", can_stop(survey, nodes)}});
   for (std::size_t id = 0; id < survey.groups.size(); ++id) {
     const GroupSurvey& group = survey.groups[id];
     json["groups"].push_back({{"id", id},
@@ -217,8 +224,14 @@ bool can_stop(const Survey& survey, const NodeSet& nodes) {
                              [&](const GroupSurvey& it) { return !it.is_changing && it.margin(nodes) >= 0; });
 }
 
-MemberAnswer report_health(Format format, const Survey& survey, const NodeSet& to_stop) {
+MemberAnswer report_health(Format format, const Survey& survey, NodeSet to_stop,
+                           const std::string& zone_to_stop) {
   if (!survey.error.empty()) return answer_of(format, kExitUnavailable, survey.error);
+  if (!zone_to_stop.empty()) {
+    auto nodes = nodes_in_zone(survey, zone_to_stop);
+    if (!nodes) return answer_of(format, kExitUsage, nodes.error());
+    to_stop.merge(*nodes);
+  }
   for (const std::uint64_t id : to_stop) {
     if (survey.nodes.contains(id)) continue;
     return answer_of(format, kExitUsage,

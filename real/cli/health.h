@@ -10,8 +10,9 @@ namespace pawl::real::cli {
 bool can_stop(const Survey& survey, const NodeSet& nodes);
 
 /// Exit code 0: healthy; 1: degraded; 2: a group is not known to serve. If `to_stop` names nodes, 0 and 1 say
-/// instead whether they can be stopped together.
-MemberAnswer report_health(Format format, const Survey& survey, const NodeSet& to_stop);
+/// instead whether they can be stopped together. `zone_to_stop` adds the nodes of that zone.
+MemberAnswer report_health(Format format, const Survey& survey, NodeSet to_stop,
+                           const std::string& zone_to_stop = {});
 
 MemberAnswer report_upgrade(Format format, const Survey& survey);
 

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/address.h"
+#include "core/node/zones.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -89,8 +90,13 @@ std::expected<MemberCommand, std::string> read_group_words(std::span<const std::
   return command;
 }
 
-std::expected<MemberCommand, std::string> read_health_words(std::span<const std::string> words) {
+std::expected<MemberCommand, std::string> read_health_words(std::span<const std::string> words,
+                                                            const std::optional<std::string>& zone) {
+  if (zone && (zone->empty() || !node::is_valid_zone(*zone)))
+    return std::unexpected(
+        fmt::format("a zone's name has 1 to {} letters, digits and . _ -", node::kZoneBytesMax));
   MemberCommand command;
+  command.zone_to_stop = zone.value_or("");
   for (const std::string& word : words) {
     const auto node = read_id(word);
     if (!node) return std::unexpected(node.error());

@@ -36,6 +36,7 @@ struct MemberCommand {
   std::uint64_t number = 0;
   /// `health`: the nodes that are to be stopped.
   std::set<std::uint64_t> to_stop{};
+  std::string zone_to_stop{};
 };
 
 /// Reads the words behind `member`. The error says what to write instead.
@@ -43,7 +44,8 @@ std::expected<MemberCommand, std::string> read_member_words(std::span<const std:
 /// Reads the words behind `group`.
 std::expected<MemberCommand, std::string> read_group_words(std::span<const std::string> words);
 /// Read the arguments of `health` and of `upgrade`.
-std::expected<MemberCommand, std::string> read_health_words(std::span<const std::string> words);
+std::expected<MemberCommand, std::string> read_health_words(std::span<const std::string> words,
+                                                            const std::optional<std::string>& zone);
 std::expected<MemberCommand, std::string> read_upgrade_words(std::span<const std::string> words);
 /// Reads the words behind `leader`; `to` is the value of --to.
 std::expected<MemberCommand, std::string> read_leader_words(std::span<const std::string> words,

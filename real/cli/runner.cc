@@ -120,7 +120,7 @@ int Runner::dispatch(const Command& command) {
       return report(run_list_spaces(std::bind_front(&Runner::execute, this), flags_, command.name));
     case Verb::WatchLock: return run_watch(command);
     case Verb::Inspect: return run_inspect(command);
-    case Verb::Backup: return run_backup(flags_, command.name, command.keep);
+    case Verb::Backup: return run_backup(flags_, command.name, command.keep, command.remote);
     case Verb::Top: return report(run_top(flags_, static_cast<std::size_t>(command.count)));
     case Verb::VerifyBackup: return run_verify_backup(flags_, command.name);
     case Verb::Export:
@@ -195,12 +195,13 @@ int Runner::run_status() {
 
 int Runner::run_survey(const Command& command) {
   Survey survey = survey_cluster(flags_);
-  if (command.verb == Verb::Health && command.member.to_stop.empty() && survey.error.empty() &&
-      survey.groups.front().margin() >= 0)
+  if (command.verb == Verb::Health && command.member.to_stop.empty() && command.member.zone_to_stop.empty() &&
+      survey.error.empty() && survey.groups.front().margin() >= 0)
     survey.warnings = suspension_warnings(session_, std::min(flags_.timeout, seconds(2)));
-  const MemberAnswer answer = command.verb == Verb::Health
-                                  ? report_health(flags_.format, survey, command.member.to_stop)
-                                  : report_upgrade(flags_.format, survey);
+  const MemberAnswer answer =
+      command.verb == Verb::Health
+          ? report_health(flags_.format, survey, command.member.to_stop, command.member.zone_to_stop)
+          : report_upgrade(flags_.format, survey);
   if (answer.exit_code < kExitUsage || flags_.format == Format::Json)
     return write_out(answer.text, answer.exit_code);
   write_error(answer.text);

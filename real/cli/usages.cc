@@ -86,9 +86,9 @@ constexpr std::array<Usage, 42> kUsages{{
     {Verb::Access, "role", "list | add|delete NAME | grant|revoke NAME RIGHTS PREFIX [--space SPACE]",
      "manage roles; RIGHTS is a list from read,write,allocate,lock,admin,backup"},
     {Verb::Access, "auth", "status|enable|disable", "show or switch access control"},
-    {Verb::Health, "health", "[ID ...]",
+    {Verb::Health, "health", "[ID ...] [--zone NAME]",
      "show whether every group serves and which nodes can be stopped; exits with 0 if the cluster is healthy "
-     "or, with IDs, if those nodes can be stopped together"},
+     "or, with IDs or a zone, if those nodes can be stopped together"},
     {Verb::Top, "top", "[COUNT]",
      "show the COUNT (10) busiest names, users and clients of the last ten seconds, and the latest slow "
      "requests"},
@@ -103,9 +103,11 @@ constexpr std::array<Usage, 42> kUsages{{
     {Verb::Upgrade, "upgrade", "status | finalize",
      "show each node's feature level, or raise the cluster's level, which rules out a rollback"},
     {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
-    {Verb::Backup, "backup", "FILE [--keep N]",
+    {Verb::Backup, "backup", "FILE [--keep N] [--upload COMMAND] [--prune COMMAND]",
      "save a consistent backup of the running cluster, for pawld restore; with --keep, FILE is a directory, "
-     "in which the newest N backups remain"},
+     "in which the newest N backups remain; the shell command of --upload copies $PAWL_BACKUP_FILE "
+     "elsewhere, "
+     "and that of --prune deletes the copy of $PAWL_BACKUP_NAME when it is rotated out"},
     {Verb::VerifyBackup, "verify-backup", "FILE", "check that a backup file is complete and undamaged"},
     {Verb::Resume, "resume",
      "sequence NAME NEXT | sequences --skip COUNT | [new-sequences] [new-spaces] [locks] [sequential-keys] "

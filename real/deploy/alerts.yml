@@ -179,6 +179,13 @@ groups:
         annotations:
           summary: A restore has suspended {{ $labels.what }}; `pawl resume` gives the remedy.
 
+      - alert: PawlZoneAtRisk
+        expr: max by (job, namespace, zone) (pawl_zone_groups_at_risk) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster would not survive losing zone {{ $labels.zone }}; `pawl health` gives the remedy.
+
       - alert: PawlBackupTooOld
         expr: time() - max by (job, namespace) (pawl_last_backup_timestamp_seconds) > 26 * 3600
         for: 1h

@@ -328,6 +328,18 @@ tests:
           - exp_labels: {instance: bad, severity: critical, cause: not-serving}
             exp_annotations: {summary: "The node refuses writes (not-serving); `pawl health` gives the reason."}
 
+  - interval: 10m
+    input_series:
+      - {series: 'pawl_zone_groups_at_risk{job="good",instance="a",zone="east",cause="moving"}', values: '3 0+0x5'}
+      - {series: 'pawl_zone_groups_at_risk{job="bad",instance="a",zone="east",cause="members"}', values: '1+0x6'}
+    alert_rule_test:
+      - {alertname: PawlZoneAtRisk, eval_time: 0m}
+      - alertname: PawlZoneAtRisk
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {job: bad, severity: warning, zone: east}
+            exp_annotations: {summary: "The cluster would not survive losing zone east; `pawl health` gives the remedy."}
+
   # The nodes of `bad` are down for two hours, and come back at another address as another cluster.
   - interval: 1h
     input_series:

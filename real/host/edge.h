@@ -15,6 +15,7 @@
 #include "core/machine/operation.h"
 #include "core/node/effects.h"
 #include "core/node/group/group.h"
+#include "core/node/zones.h"
 #include "real/host/caller.h"
 #include "real/host/orders.h"
 
@@ -83,6 +84,8 @@ struct MemberStatus {
   std::uint64_t lag = 0;
   /// How far its clock is ahead of the voters' median, if this node knows.
   std::optional<Duration> clock_offset{};
+  /// As the placement table has it.
+  std::string zone{};
 };
 
 /// A peer whose messages this node keeps rejecting as invalid.
@@ -147,6 +150,9 @@ struct NodeStatus {
   std::int64_t last_backup_time = 0;
   std::uint64_t cache_room_bytes = 0;
   std::vector<RejectedPeer> rejected_peers{};
+  /// This node's --zone.
+  std::string zone{};
+  std::vector<node::ZoneReport> zones{};
 };
 
 inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {

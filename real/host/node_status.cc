@@ -90,6 +90,14 @@ void add_replication(const node::Node& node, NodeStatus& status) {
   }
 }
 
+void add_zones(const node::Placement& placement, NodeStatus& status) {
+  if (!placement.has_zones()) return;
+  std::vector<std::vector<NodeId>> voters;
+  voters.reserve(status.groups.size());
+  for (const GroupStatus& group : status.groups) voters.push_back(group.nodes);
+  status.zones = node::report_zones(placement, voters);
+}
+
 std::vector<std::string_view> suspensions_in(const node::Node& node) {
   std::vector<std::string_view> found;
   const auto add = [&](const char* kind) {
@@ -121,8 +129,11 @@ NodeStatus node_status(const node::Node& node, const node::Options& options, con
                               .is_connected = id == settings.self || mail.is_connected(id),
                               .standing = standing_of(first.members(), id),
                               .match = match_of(first, id),
-                              .priority = node.placement().priority_of(id)});
+                              .priority = node.placement().priority_of(id),
+                              .zone = std::string(node.placement().zone_of(id))});
   }
+  status.zone = options.zone;
+  add_zones(node.placement(), status);
   status.lineage = mail.lineage();
   status.suspensions = suspensions_in(node);
   status.peers_refused = mail.refused_count();

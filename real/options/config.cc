@@ -18,6 +18,7 @@
 #include "core/base/groups.h"
 #include "core/base/limits.h"
 #include "core/base/version.h"
+#include "core/node/zones.h"
 #include "real/base/defaults.h"
 #include "real/base/text_file.h"
 #include "real/options/config.pb.h"
@@ -209,6 +210,10 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   if (config.groups && (*config.groups < 1 || *config.groups > kGroupsMax))
     return std::unexpected(
         fmt::format("--groups: must be at least 1 and at most {}, got {}", kGroupsMax, *config.groups));
+  config.zone = given.zone();
+  if (given.has_zone() && (config.zone.empty() || !node::is_valid_zone(config.zone)))
+    return std::unexpected(
+        fmt::format("--zone: must have 1 to {} letters, digits and . _ -", node::kZoneBytesMax));
   config.forces_addresses = given.force_addresses();
   // No cluster counts a node whose port is chosen at its start.
   config.forces_bootstrap = given.force_bootstrap() || config.peer.port == 0;

@@ -72,6 +72,8 @@ struct Config {
   bool forces_bootstrap = false;
   /// How many a new cluster is to have, if it was said.
   std::optional<std::uint64_t> groups;
+  /// Empty: none.
+  std::string zone;
   Readmit readmit = Readmit::Auto;
   /// Whether INCR makes a name that is not there.
   bool resp_create = true;

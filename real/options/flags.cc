@@ -91,9 +91,11 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
       "cluster ID; nodes with different cluster IDs reject each other [1]");
   app.add_option_function<std::uint64_t>(
       "--groups", [&to](std::uint64_t it) { to.set_groups(it); },
-      "number of Raft groups in a new cluster; must match on all initial members and cannot be changed "
-      "later [16 for three or "
-      "more initial members, otherwise 1]");
+      "number of Raft groups in a new cluster; must match on all initial members, and only `pawld recover` "
+      "or `pawld restore` changes it later [16 for three or more initial members, otherwise 1]");
+  text("zone",
+       "the failure zone of this node, such as a rack or an availability zone; replicas are placed so that "
+       "losing one zone leaves each group a majority [none]");
   for (const NumberOption& option : kNumberOptions) {
     const auto set = [&to, name = option.name](std::uint32_t it) {
       to.GetReflection()->SetUInt32(&to, field_of(name), it);

@@ -34,7 +34,8 @@ struct FlagSubject {
 constexpr auto kOptionSubjects = std::to_array<FlagSubject>({
     {"General", ""},
     {"Data directory", "--data --storage --readmit --confirm"},
-    {"Cluster", "--id --members --join --alone --cluster --groups --force-addresses --force-bootstrap"},
+    {"Cluster",
+     "--id --members --join --alone --cluster --groups --zone --force-addresses --force-bootstrap"},
     {"Ports", "--peer --grpc --resp --rest --etcd --http --advertise-grpc --advertise-resp --advertise-etcd"},
     {"Redis protocol", "--resp-mode --resp-create --resp-incr-keys"},
     {"TLS", "--tls-cert --tls-key --tls-ca --tls-mode --tls-client-cert"},

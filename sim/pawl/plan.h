@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/node/group/group.h"
+#include "core/node/zones.h"
 #include "sim/pawl/beginning.h"
 #include "sim/scenario/plan.h"
 
@@ -143,6 +144,8 @@ struct Plan : RunPlan {
   bool places_groups = false;
   /// Such orders say who is to lead.
   bool sets_priorities = false;
+  /// Of every node, or empty if the run has no zones.
+  node::Zones zones;
   /// Voters are made learners, too. Not where folders are lost: the last two could not bear it.
   bool demotes = true;
   /// So many it leaves their votes.

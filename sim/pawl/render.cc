@@ -254,7 +254,7 @@ std::string to_text(const node::PeerMessage& message) {
             return fmt::format("term {} quiesces at {}", m.term.value, m.last.value);
           },
           [](node::HoldOn m) { return fmt::format("term {} drain for leadership transfer", m.term.value); },
-          [](node::Pulse m) {
+          [](const node::Pulse& m) {
             return fmt::format("node heartbeat, reaches {}{}{}", m.reach,
                                m.misses_receiver ? ", misses the receiver" : "",
                                m.can_lead ? "" : ", cannot lead");

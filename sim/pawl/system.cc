@@ -233,6 +233,7 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
   node::Options options = boot.plan.options;
   options.raft.self = boot.image.member_of(node_of(boot.host));
   options.raft.may_be_old = boot.image.is_old();
+  if (!boot.plan.zones.empty()) options.zone = boot.plan.zones.at(node_of(boot.host));
   // A node that is still joining forgets nobody (identity::Membership::follow).
   const DiskImage& first = boot.image.of(kFirstGroup);
   if (const auto members = first.members(); members && members->is_member(options.raft.self))

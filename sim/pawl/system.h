@@ -21,6 +21,7 @@
 #include "sim/pawl/oracle/oracles.h"
 #include "sim/pawl/oracle/precedence.h"
 #include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/oracle/zone_spread.h"
 #include "sim/pawl/phases.h"
 #include "sim/pawl/plan.h"
 #include "sim/system/system.h"
@@ -81,6 +82,7 @@ class PawlOracles {
   std::optional<BetweenGroups> between_;
   /// None: nobody says who is to lead.
   std::optional<Precedence> precedence_;
+  std::optional<ZoneSpread> zone_spread_;
   std::shared_ptr<StoreOracle> store_;
   std::shared_ptr<ReplyOrder> reply_order_;
   std::shared_ptr<OldCluster> old_cluster_;

@@ -49,6 +49,7 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
   if (Cost::is_limited_by(plan)) cost_ = std::make_shared<Cost>(plan, findings);
   if (plan.disk_quota_bytes != 0) disk_growth_.emplace(plan.hosts, plan.disk_quota_bytes, findings);
   if (plan.sets_priorities) precedence_.emplace(plan.hosts, plan.options, findings);
+  if (!plan.zones.empty()) zone_spread_.emplace(plan, findings);
 }
 
 /// What the oracles of one of several groups find names it.
@@ -99,6 +100,7 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
     disk_growth_->stepped(node_of(step.host), step.node.node(),
                           step.effects.write ? &step.effects.write->content : nullptr);
   if (precedence_) precedence_->stepped(node_of(step.host), step.node.node());
+  if (zone_spread_) zone_spread_->stepped(node_of(step.host), step.node.node());
   const node::Persist* persist = written_by(kFirstGroup, step.effects);
   phases_.stepped(node_of(step.host), step.node.node().group(kFirstGroup), step.node.status().raft, persist);
   mark_stamp(step, persist);
@@ -211,6 +213,7 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
   responses_->asked(node_of(host), client);
   audit_->asked(asked.content);
   if (precedence_) precedence_->asked();
+  if (zone_spread_) zone_spread_->asked();
   if (reply_order_ && asked.connection != node::kNoPipeline)
     reply_order_->asked(node_of(host),
                         {client, asked.content, asked.when_not_leader, kNever, asked.connection});
@@ -225,6 +228,7 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
 void PawlOracles::judge_end() const {
   if (between_) between_->repose.judge();
   if (precedence_) precedence_->judge();
+  if (zone_spread_) zone_spread_->judge();
   if (cost_) cost_->judge();
 }
 

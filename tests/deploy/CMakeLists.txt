@@ -11,6 +11,8 @@ foreach(name lint_test portable_test workflow_test service_test compose_test hel
   set_tests_properties(deploy_${name} PROPERTIES LABELS package TIMEOUT 600 FIXTURES_REQUIRED deb SKIP_RETURN_CODE 77
                                                  ENVIRONMENT PAWL_DEB_DIRECTORY=${CMAKE_CURRENT_BINARY_DIR})
 endforeach()
+add_test(NAME deploy_chart_zones_test COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/chart_zones_test.py)
+set_tests_properties(deploy_chart_zones_test PROPERTIES LABELS package TIMEOUT 600 SKIP_RETURN_CODE 77)
 set_tests_properties(deploy_kubernetes_restore_test deploy_portable_test PROPERTIES TIMEOUT 1200)
 add_test(NAME deploy_manual_test COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/docs/installed_test.py)
 set_tests_properties(deploy_manual_test PROPERTIES LABELS package TIMEOUT 600 FIXTURES_REQUIRED deb

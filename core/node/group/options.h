@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "core/base/limits.h"
 #include "core/base/time.h"
@@ -70,6 +71,8 @@ struct Options {
   /// A cluster bootstrapped with at least this many members starts with this many replicas instead; 0: none.
   /// Nodes may differ in it: the placement table that group 0 logs first decides.
   std::uint64_t large_cluster_replicas = 0;
+  /// This node's zone (core/node/zones.h); empty: none.
+  std::string zone{};
   /// A group other than the first rests when nobody has asked anything of it for so long.
   Duration rest_after = seconds(1);
   /// Groups that take a step at once because of a timer or of news for many; the others do in the next steps.

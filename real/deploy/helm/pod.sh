@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # The container's command, readiness probe and preStop hook, and the restore or recovery of a cluster.
 # Usage: sh pod.sh start FLAG... | ready | wait-to-stop SECONDS | restore [FLAG...] <BACKUP
-#        sh pod.sh send >ARCHIVE | receive <ARCHIVE | recover [FLAG...]
+#        sh pod.sh send >ARCHIVE | receive <ARCHIVE | recover [FLAG...] | zone
 set -eu
 
 id=$((${POD_NAME##*-} + 1))
@@ -50,6 +50,36 @@ must_join() {
   fi
 }
 
+read_machine() {
+  account=${SERVICE_ACCOUNT_DIRECTORY:-/var/run/secrets/kubernetes.io/serviceaccount}
+  case $KUBERNETES_SERVICE_HOST in *:*) api="[$KUBERNETES_SERVICE_HOST]" ;; *) api=$KUBERNETES_SERVICE_HOST ;; esac
+  # On standard input, the token stays out of the process list.
+  printf 'Authorization: Bearer %s\n' "$(cat "$account/token")" |
+    curl -gfsS --noproxy '*' -m 10 --cacert "$account/ca.crt" -H @- \
+      "https://$api:$KUBERNETES_SERVICE_PORT/api/v1/nodes/$NODE_NAME?pretty=false"
+}
+
+# Prints nothing without zones. A pod's volume stays in its zone, so the last answer serves while the API server is down.
+zone() {
+  if [ -n "${ZONE_NAMES:-}" ]; then
+    echo "$ZONE_NAMES" | awk -F, -v id="$id" '{ print $((id - 1) % NF + 1) }'
+  elif [ -n "${ZONE_LABEL:-}" ]; then
+    kept=${ZONE_FILE:-/var/lib/pawl/zone}
+    until machine=$(read_machine); do
+      if [ -s "$kept" ]; then
+        cat "$kept"
+        return
+      fi
+      pause "to read the labels of $NODE_NAME" >&2
+    done
+    found=$(printf '%s\n' "$machine" | grep -o '"labels":{[^}]*}' | head -n 1 | tr '{,' '[\n*]' |
+      awk -F'"' -v label="$ZONE_LABEL" '$2 == label { print $4 }')
+    [ -n "$found" ] || refuse "the machine $NODE_NAME has no label $ZONE_LABEL"
+    echo "$found"
+    echo "$found" >"$kept" || true
+  fi
+}
+
 start() {
   # Process 1 ignores signals for which it has no handler.
   trap 'exit 0' TERM
@@ -60,6 +90,8 @@ start() {
       pause "for a backup: run pod.sh restore in this pod"
     done
   fi
+  own_zone=$(zone)
+  set -- ${own_zone:+"--zone=$own_zone"} "$@"
   pod_count=$(cat "${0%/*}/pod-count")
   others=$(seq "$pod_count" | sed "/^$id\$/d")
   if ! must_join; then
@@ -163,6 +195,7 @@ case $action in
   send) send ;;
   receive) receive ;;
   recover) recover "$@" ;;
+  zone) zone ;;
   wait-to-stop) wait_to_stop "$1" ;;
   *) refuse "unknown action $action" ;;
 esac

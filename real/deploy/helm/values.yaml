@@ -37,6 +37,19 @@ backup:
   claimName: ""
   # A secret whose key `token` is the token of a user with the backup right. Empty without authentication.
   tokenSecretName: ""
+  # A shell command that copies $PAWL_BACKUP_FILE to object storage. A backup then counts only if it succeeds.
+  upload: ""
+  # A shell command that deletes the copy of $PAWL_BACKUP_NAME when that backup is rotated out.
+  prune: ""
+  # A secret whose keys become environment variables of those commands, such as rclone's settings.
+  envSecretName: ""
+
+zones:
+  # Each pod takes its zone from this label of its machine, such as topology.kubernetes.io/zone, and the pods are spread over
+  # its values. The chart then creates a cluster role that may read nodes.
+  nodeLabel: ""
+  # Instead: pod N has the Nth of these zones, starting over at the end. You must see to it that the pods run there.
+  names: []
 
 storage:
   size: 10Gi

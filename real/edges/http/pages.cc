@@ -249,6 +249,17 @@ void add_suspensions(std::string& text, const NodeStatus& status) {
   for (const char* kind : recovery::kSuspensions) add(kind);
 }
 
+void add_zones(std::string& text, const NodeStatus& status) {
+  constexpr std::string_view kName = "pawl_zone_groups_at_risk";
+  add_head(
+      text, kName, "gauge",
+      "Number of Raft groups that would have no majority without the zone. The cause is members, replicas "
+      "or moving, and empty while there are none.");
+  for (const node::ZoneReport& zone : status.zones)
+    text += fmt::format("{}{{zone=\"{}\",cause=\"{}\"}} {}\n", kName, zone.name, name_of(zone.risk),
+                        zone.groups_at_risk);
+}
+
 void add_cluster_name(std::string& text, const NodeStatus& status) {
   constexpr std::string_view kName = "pawl_cluster_info";
   add_head(text, kName, "gauge",
@@ -291,6 +302,7 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
   add_members(text, status);
   add_cluster_name(text, status);
   add_suspensions(text, status);
+  add_zones(text, status);
   add_write_refusals(text, status);
   add_lags(text, status);
   add_replication_lags(text, status);

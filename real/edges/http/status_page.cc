@@ -32,10 +32,16 @@ std::string_view membership_name(Standing standing) {
 }
 
 json member_json(const MemberStatus& member) {
-  return {{"id", to_string(member.id.value)},     {"peer", member.peer_address},
-          {"grpc", member.client_addresses.grpc}, {"resp", member.client_addresses.resp},
-          {"connected", member.is_connected},     {"membership", membership_name(member.standing)}};
+  return {{"id", to_string(member.id.value)},
+          {"peer", member.peer_address},
+          {"grpc", member.client_addresses.grpc},
+          {"resp", member.client_addresses.resp},
+          {"connected", member.is_connected},
+          {"membership", membership_name(member.standing)},
+          {"zone", member.zone}};
 }
+
+json zone_json(const node::ZoneReport& zone) { return {{"name", zone.name}, {"risk", zone.explanation}}; }
 
 json group_json(const GroupStatus& group) {
   json voters = json::array();
@@ -107,6 +113,7 @@ std::string status_document(const NodeStatus& status, const Meter& meter, Instan
                          {"resident_bytes", to_string(resident_bytes())},
                          {"members", array_of(status.members, member_json)},
                          {"joining", array_of(status.guests, member_json)},
+                         {"zones", array_of(status.zones, zone_json)},
                          {"groups", array_of(status.groups, group_json)},
                          {"limits", array_of(status.fills, limit_json)},
                          {"traffic", traffic_json(meter, now)}};

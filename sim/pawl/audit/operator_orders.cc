@@ -11,6 +11,7 @@
 #include "core/base/member_id.h"
 #include "core/node/member_order.h"
 #include "core/node/placement.h"
+#include "sim/pawl/oracle/zone_spread.h"
 
 namespace pawl::sim {
 namespace {
@@ -108,10 +109,14 @@ class PlacedCluster {
       if (nodes.size() != std::min<std::uint64_t>(placement_.replicas(), held.size()))
         return fmt::format("group {} would have {} replicas", id.value, nodes.size());
       if (!has_right_leader(id)) return fmt::format("group {} would get a wrong leader", id.value);
+      if (can_survive_a_zone(zones(), placement_.nodes_of(kFirstGroup), nodes.size()) &&
+          !can_survive_a_zone(zones(), nodes, nodes.size()))
+        return fmt::format("group {} would need one zone for its majority", id.value);
       for (const NodeId node : nodes) ++held[node];
       if (const NodeId leader = placement_.leader_of(id); leader != kNobody) ++led[node_of(leader)];
     }
     if (!is_rebalanced) return {};
+    if (placement_.has_zones()) return check_shares_in_zones(held);
     if (spread_of(held) > 1) return "the replicas would be unbalanced";
     const auto is_usual = [&](NodeId it) { return placement_.priority_of(it) == node::kPriorityUsual; };
     const bool are_equals = members_.learners.empty() && std::ranges::all_of(members_.voters, is_usual);
@@ -142,6 +147,34 @@ class PlacedCluster {
     raft::Configuration members = members_;
     members.annex = std::move(annex);
     return with(std::move(members));
+  }
+
+  node::Zones zones() const {
+    node::Zones all;
+    for (const NodeId node : node::nodes_of(members_)) all[node] = placement_.zone_of(node);
+    return all;
+  }
+
+  std::string check_shares_in_zones(const std::map<NodeId, std::uint64_t>& held) const {
+    std::map<std::string_view, std::map<NodeId, std::uint64_t>> by_zone;
+    for (const auto& [node, count] : held) by_zone[placement_.zone_of(node)][node] = count;
+    for (const auto& [zone, counts] : by_zone)
+      if (spread_of(counts) > 1) return fmt::format("the replicas would be unbalanced in zone {:?}", zone);
+    return {};
+  }
+
+  /// Whether the move would give a zone more than a minority of the group, and more than any has now.
+  bool crowds_a_zone(const node::MoveGroup& order) const {
+    const std::string_view zone = placement_.zone_of(order.to);
+    if (zone.empty() || zone == placement_.zone_of(order.from) || placement_.has(order.group, order.to))
+      return false;
+    const std::vector<NodeId> nodes = placement_.nodes_of(order.group);
+    std::map<std::string_view, std::uint64_t> counts;
+    std::uint64_t allowed = (nodes.size() - 1) / 2;
+    for (const NodeId node : nodes)
+      if (const std::string_view it = placement_.zone_of(node); !it.empty())
+        allowed = std::max(allowed, ++counts[it]);
+    return counts[zone] >= allowed;
   }
 
   bool is_member(NodeId node) const { return std::ranges::binary_search(node::nodes_of(members_), node); }
@@ -184,7 +217,8 @@ class PlacedCluster {
     // A move that is already done may be ordered again.
     const bool is_valid = order.group != kFirstGroup && order.group.value < groups_ &&
                           is_member(order.from) && is_member(order.to) &&
-                          placement_.has(order.group, order.from) != placement_.has(order.group, order.to);
+                          placement_.has(order.group, order.from) != placement_.has(order.group, order.to) &&
+                          !crowds_a_zone(order);
     if (annex.has_value() != is_valid)
       return fmt::format("an order to move group {} is misjudged", order.group.value);
     if (!annex) return {};

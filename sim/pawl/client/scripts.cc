@@ -312,7 +312,8 @@ void read_all(PawlSession& me) {
     for (std::uint64_t i = 0; i < me.run().clients[group].sequences; ++i)
       (void)me.get(sequence_name(group, i));
   for (const std::string& name : probe_names(me.run().options.groups)) (void)me.get(name);
-  if (me.has_groups() || me.run().sets_priorities) me.sleep(time_to_repose(me.run().options));
+  if (me.has_groups() || me.run().sets_priorities || !me.run().zones.empty())
+    me.sleep(time_to_repose(me.run().options));
 }
 
 }  // namespace pawl::sim

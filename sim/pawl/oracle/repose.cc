@@ -22,6 +22,7 @@ void Repose::stepped(const GroupsStep& step) {
   const node::Placement& placement = step.machine.placement();
   if (step.node == NodeId{1}) {
     replicas_ = placement.replicas();
+    has_zones_ = placement.has_zones();
     const std::vector<NodeId>& voters = step.machine.group(kFirstGroup).raft().members().voters;
     are_equals_ = std::ranges::all_of(voters, [&](NodeId it) {
       return placement.priority_of(it) == placement.priority_of(voters.front());
@@ -106,13 +107,16 @@ void Repose::judge_shares() const {
     const auto holds = [&](const Group& group) { return !group.nodes[node_of(voter).value - 1].is_hollow; };
     held.push_back(std::ranges::count_if(groups_, holds));
   }
-  if (const auto [fewest, most] = std::ranges::minmax(held); most > fewest + 1 && !was_moved_)
+  const auto [fewest, fullest] = std::ranges::minmax(held);
+  const bool are_shares_free = !has_zones_ || replicas_ >= held.size();
+  if (fullest > fewest + 1 && !was_moved_ && !has_zones_)
     return findings_->violated(
         oracle::kSteward,
         fmt::format("replicas are unbalanced at the end of the run: voters hold {} to {} groups each", fewest,
-                    most));
+                    fullest));
   const auto [least, most] = std::ranges::minmax(shares);
-  if (all != groups_.size() - 1 || (are_equals_ && !had_ephemeral_keys_ && most > least + 1))
+  if (all != groups_.size() - 1 ||
+      (are_equals_ && are_shares_free && !had_ephemeral_keys_ && most > least + 1))
     findings_->violated(oracle::kSteward, fmt::format("leaders are unbalanced at the end of the run: voters "
                                                       "lead {} to {} groups each, {} of {} in total",
                                                       least, most, all, groups_.size() - 1));

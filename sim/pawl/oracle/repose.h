@@ -63,6 +63,8 @@ class Repose {
   SimTime asked_at_;
   std::uint64_t replicas_ = 0;
   bool was_moved_ = false;
+  /// Zones come before even shares. The audit of the placement table checks the shares within each zone.
+  bool has_zones_ = false;
   /// Their leaders are not rebalanced.
   bool had_ephemeral_keys_ = false;
   /// All voters have one priority. If not, who leads is for Precedence to judge.

@@ -70,6 +70,10 @@ std::span<const OracleRule> rules_of_pawl() {
        "Replicas and leaders are spread evenly."},
       {kPrecedence,
        "In an idle cluster, each group ends up led by one of its voters with the highest priority."},
+      {kZones,
+       "Each group's voters keep a majority without any one zone, wherever the members allow it. That also "
+       "holds "
+       "at every step of a change."},
       {kSafeUpgrade,
        "A feature level is logged only after every member has confirmed it, never reaches an old version, "
        "and never decreases."},

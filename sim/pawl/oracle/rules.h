@@ -37,6 +37,7 @@ inline constexpr std::string_view kRouting = "answered-by-its-group";
 inline constexpr std::string_view kRest = "groups-rest-and-wake";
 inline constexpr std::string_view kSteward = "groups-follow-the-first";
 inline constexpr std::string_view kPrecedence = "highest-priority-leads";
+inline constexpr std::string_view kZones = "zones-can-be-lost";
 inline constexpr std::string_view kSafeUpgrade = "safe-upgrade";
 inline constexpr std::string_view kOneCluster = "one-cluster";
 inline constexpr std::string_view kMemberStays = "sound-member-stays";

@@ -10,6 +10,7 @@
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/scenario.pb.h"
 #include "sim/pawl/scenario/draw_store.h"
+#include "sim/pawl/scenario/draw_zones.h"
 #include "sim/pawl/scenario/knobs.h"
 #include "sim/pawl/scenario/scenario.h"
 #include "sim/pawl/system.h"
@@ -345,6 +346,8 @@ Plan Scenario::draw(Stream& choices) const {
   plan.forks = cluster.has_forks_percent() && has("forks", cluster.forks_percent(), choices);
   if (plan.forks) plan.options.digest_every = std::min<std::uint64_t>(plan.options.digest_every, 4);
   draw_store(scenario, choices, plan);
+  if (cluster.has_zones_percent() && has("zones", cluster.zones_percent(), choices))
+    draw_zones(choices, plan);
   if (extra_client_ != nullptr && plan.uses_store()) {
     ClientPlan& extra = plan.clients.emplace_back();
     extra.script = Script::KeyWriter;

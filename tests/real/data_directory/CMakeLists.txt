@@ -41,6 +41,9 @@ set_tests_properties(full_cluster_campaign PROPERTIES LABELS "real;campaign" TIM
 quick_and_long(scheduled_backup Long)
 quick_and_long(offline_faults Long)
 quick_and_long(takeover Long)
+quick_and_long(upload Long)
+quick_and_long(regroup Long)
+quick_and_long(zones Long)
 quick_and_long(unknown_writes Long)
 add_test(NAME unfinished_test
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/unfinished_test.py ${CMAKE_BINARY_DIR}/bin)

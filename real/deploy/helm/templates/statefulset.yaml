@@ -1,6 +1,8 @@
 {{- $domain := include "pawl.domain" . }}
 {{- $stopWait := hasKey .Values "stopWaitSeconds" | ternary .Values.stopWaitSeconds 3600 | int }}
 {{- $repository := required "set image.repository to the image that you built" .Values.image.repository }}
+{{- $zoneLabel := (.Values.zones).nodeLabel }}
+{{- if and $zoneLabel (.Values.zones).names }}{{ fail "set either zones.nodeLabel or zones.names" }}{{ end }}
 {{- $scheme := empty .Values.tls.secretName | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -21,7 +23,16 @@ spec:
       labels: {{ include "pawl.labels" . }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ not (empty $zoneLabel) }}
+      {{- if $zoneLabel }}
+      serviceAccountName: {{ .Release.Name | quote }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: {{ quote $zoneLabel }}
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{ include "pawl.labels" . }}
+      {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ add $stopWait 30 }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
@@ -71,6 +82,15 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - {name: POD_DOMAIN, value: {{ quote $domain }}}
             - {name: INITIAL_MEMBERS, value: {{ quote .Values.initialMembers }}}
+            {{- if $zoneLabel }}
+            - {name: ZONE_LABEL, value: {{ quote $zoneLabel }}}
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
+            {{- end }}
+            {{- with (.Values.zones).names }}
+            - {name: ZONE_NAMES, value: {{ join "," . | quote }}}
+            {{- end }}
             {{- if .Values.restore }}
             - {name: AWAIT_RESTORE, value: "yes"}
             {{- end }}

@@ -62,6 +62,7 @@ export function healthOf(status) {
       `Suspended after a restore: ${status.suspended.join(", ")}. Run “pawl resume” for the remedies.`,
     status.keys_expired && "Writes with UUIDv7 idempotency keys fail: the cluster was restored on a clock that was ahead.",
     status.changing_members && "A membership change is in progress.",
+    ...status.zones.filter((zone) => zone.risk).map((zone) => `Zone ${zone.name} cannot be lost: ${zone.risk}.`),
     ...status.limits.filter(isNearlyFull).map((limit) => `The limit ${flagOf(limit)} is ${percent(limit)} used.`),
   ].filter(Boolean).join(" ");
   if (unavailable) return { tone: "bad", verdict: "Unavailable", reasons };
@@ -94,6 +95,7 @@ function renderNodes(status) {
     column("Node", (node) => node.id),
     column("State", connection),
     column("Membership", (node) => node.membership),
+    ...(status.zones.length > 0 ? [column("Zone", (node) => node.zone || "–")] : []),
     column("Groups led", (node) => status.groups.filter((group) => group.leader === node.id).length),
     column("Peer", (node) => node.peer),
     column("gRPC", (node) => node.grpc || "–"),
