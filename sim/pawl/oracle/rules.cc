@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 40> kRules{{
+  static constexpr std::array<OracleRule, 41> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -72,8 +72,7 @@ std::span<const OracleRule> rules_of_pawl() {
        "In an idle cluster, each group ends up led by one of its voters with the highest priority."},
       {kZones,
        "Each group's voters keep a majority without any one zone, wherever the members allow it. That also "
-       "holds "
-       "at every step of a change."},
+       "holds at every step of a change."},
       {kSafeUpgrade,
        "A feature level is logged only after every member has confirmed it, never reaches an old version, "
        "and never decreases."},
