@@ -8,7 +8,7 @@ pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc request_batch
              locks/digest.cc locks/lock_table.cc locks/locking.cc locks/validate.cc
              requests/answered_requests.cc requests/asked.cc requests/digest.cc requests/request_key.cc requests/request_table.cc
              sequences/digest.cc sequences/sequence.cc sequences/sequence_table.cc sequences/sequencing.cc
-             sequences/stale_expiries.cc sequences/stored_sequences.cc sequences/validate.cc
+             sequences/replay.cc sequences/stale_expiries.cc sequences/stored_sequences.cc sequences/validate.cc
              responses.cc commit/footprint.cc commit/ledger.cc commit/operations.cc commit/participant.cc
              commit/probe.cc commit/span_set.cc commit/spans.cc commit/value_cost.cc
              store/applying.cc store/decimal.cc store/ephemeral.cc store/fields.cc store/key_index.cc store/key_table.cc store/lifetimes.cc

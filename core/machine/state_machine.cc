@@ -13,6 +13,7 @@
 #include "core/machine/entry_run.h"
 #include "core/machine/refuse.h"
 #include "core/machine/responses.h"
+#include "core/machine/sequences/replay.h"
 #include "core/machine/store/catalog.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/key_prefetch.h"
@@ -152,11 +153,13 @@ Outcome StateMachine::apply_one(const ApplyContext& context, const Request& requ
                                        : refuse_unguarded(*request.guard, standing);
   }
   if (context.edition == Edition::Current)
-    if (auto former = answered_.former_answer(request)) return *std::move(former);
+    if (auto former = answered_.former_answer(request))
+      return mark_ended_incarnations(request.operation, *std::move(former), sequences_);
   const Asked asked = asked_by(request, context.edition);
   // What was done under a lock stays done when the lock is over. A lock that was taken under it is over, too,
   // and who repeats that is told of it, as of any holding that has ended since.
-  if (auto known = answered_.recognise(context, asked)) return *std::move(known);
+  if (auto known = answered_.recognise(context, asked))
+    return mark_ended_incarnations(request.operation, *std::move(known), sequences_);
   const Standing standing = standing_of(request.guard, context);
   // It will never be done, however late a copy of it comes. So the key is free for whoever holds the lock
   // next.

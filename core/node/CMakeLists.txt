@@ -8,6 +8,6 @@ pawl_core_library(pawl_node effects.cc listing.cc liveness.cc member_order.cc no
              group/write_builder.cc group/value_loader.cc value_cache.cc disk_quota.cc
              group/blocked_reads.cc group/local_reads.cc group/read_indexes.cc group/turns.cc
              commit/commit_recovery.cc commit/coordinator.cc commit/snapshot_read.cc commit/transaction_driver.cc
-             commit/transaction_plan.cc
+             commit/incarnation_check.cc commit/transaction_plan.cc
              ranges/directory_tasks.cc ranges/range_balancer.cc ranges/range_cache.cc ranges/range_read.cc
              LIBS pawl_raft pawl_machine pawl_base)

@@ -49,6 +49,8 @@ std::size_t write_numbers(std::span<const node::PeerMessage> messages, proto::Pe
     if (next == nullptr || next->id != first.id + answers.size()) break;
     const auto* answer = next->outcome ? std::get_if<machine::Reserved>(&*next->outcome) : nullptr;
     if (answer == nullptr || next->life != first.life) break;
+    // A batch has no place for the mark.
+    if (answer->incarnation_ended) break;
     answers.push_back(answer);
   }
   if (answers.size() < 2) return 0;

@@ -158,6 +158,7 @@ std::string answer_json(const Command& command, const machine::Answer& answer) {
             }
             json["revision"] = reserved.revision;
             json["incarnation"] = reserved.incarnation;
+            if (reserved.incarnation_ended) json["incarnation_ended"] = true;
             return line_of(json);
           },
           [&](const machine::Deleted& deleted) {

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/machine/sequences/replay.h"
 #include "core/wire/sequences/api.h"
 #include "real/base/clock.h"
 #include "real/base/failure.h"
@@ -70,6 +71,19 @@ client::Content content_of(const Command& command, api::Session& session) {
   return machine::Request{.key = command.key ? *command.key : session.make_key(),
                           .operation = operation_of(command),
                           .guard = command.guard};
+}
+
+void warn_of_replay(const client::Content& content, const machine::Outcome& outcome) {
+  const auto* request = std::get_if<machine::Request>(&content);
+  if (request == nullptr) return;
+  machine::for_each_allocation(
+      request->operation, outcome, [](const std::string& name, const machine::Reserved& it) {
+        if (!it.incarnation_ended) return;
+        write_error(
+            fmt::format("pawl: warning: replayed numbers of a deleted or altered sequence: {} has changed "
+                        "since this idempotency key was first used; use a new key for new numbers\n",
+                        name));
+      });
 }
 
 }  // namespace
@@ -134,7 +148,9 @@ int Runner::dispatch(const Command& command) {
     case Verb::Unlock: return run_lock(command);
     default: break;
   }
-  const machine::Outcome outcome = execute(content_of(command, session_));
+  const client::Content content = content_of(command, session_);
+  const machine::Outcome outcome = execute(content);
+  warn_of_replay(content, outcome);
   if (outcome && command.initial) return print(command, wire::numbers_in(*outcome));
   return print(command, outcome);
 }

@@ -38,6 +38,7 @@ machine::Step parse_step(const Word& it) {
   if (it.verb == "set") return store::operation({store::SetKeyRequest{it.space, it.key, Bytes(it.value)}});
   if (it.verb == "get") return store::operation({store::GetKeyRequest{it.space, it.key}});
   if (it.verb == "next") return machine::SequenceReserve{it.key, 1, machine::OnMissing::Create};
+  if (it.verb == "drop") return machine::SequenceDelete{it.key};
   if (it.verb == "numbered")
     return store::operation({store::SetKeyRequest{.key = it.key, .append_number = true}});
   if (it.verb == "skip")
@@ -86,7 +87,8 @@ std::string reply_text(const CommitReply& reply) {
 }
 
 std::string answer_text(const auto& answer) {
-  if (const auto* it = std::get_if<machine::Reserved>(&answer)) return fmt::format("number {}", it->first);
+  if (const auto* it = std::get_if<machine::Reserved>(&answer))
+    return fmt::format("number {}{}", it->first, it->incarnation_ended ? ", ended" : "");
   if (const auto* it = store::reply_as<store::WriteReply>(answer))
     return fmt::format("written at {}", it->timestamp);
   if (const auto* it = store::reply_as<store::GetKeyReply>(answer))

@@ -113,7 +113,13 @@ class Judge {
       return;
     }
     RC_ASSERT(before->second.fingerprint == print);
-    RC_ASSERT((before->second.outcome == outcome));
+    Outcome expected = before->second.outcome;
+    if (auto* numbers = expected ? std::get_if<Reserved>(&*expected) : nullptr) {
+      const auto current = last_.find(id.first);
+      numbers->incarnation_ended =
+          current == last_.end() || current->second.incarnation != numbers->incarnation;
+    }
+    RC_ASSERT((expected == outcome));
     is_new_effect_ = false;
   }
 

@@ -57,6 +57,44 @@ TEST(Idempotency, DeletingKeepsWhatWasAnswered) {
   EXPECT_EQ(story.next("s"), "r1 101..101");
 }
 
+TEST(Idempotency, AReplayIsMarkedOnceItsIncarnationHasEnded) {
+  const SequenceCreate create{"r/s", {}};
+  const SequenceDelete remove{"r/s"};
+  const std::vector<std::pair<std::vector<Operation>, bool>> changes{
+      {{}, false},
+      {{create, draw("r/s"), SequenceDelete{"r/other"}}, false},
+      {{remove}, true},
+      {{remove, create}, true},
+      {{SequenceAlter{.name = "r/s", .restart = 1}}, true},
+  };
+  const std::vector<Operation> requests{
+      draw("r/s"),
+      SequenceReserve{"r/s", 5},
+      Transaction{{}, {draw("r/kept"), draw("r/s")}},
+      Transaction{
+          {SequenceStands{"r/s", 0, 0}}, {draw("r/s")}, std::vector<Step>{draw("r/kept"), draw("r/s")}},
+  };
+  for (const auto& [operations, is_marked] : changes) {
+    for (const Operation& request : requests) {
+      for (const bool has_time : {false, true}) {
+        Story story;
+        story.create("r/s");
+        const std::string key = has_time ? key_of_time(wall_ms(story)) : "k";
+        Answer expected = story.ask(request, key).value();
+        for (const Operation& operation : operations) story.ask(operation);
+        auto* done = std::get_if<Transacted>(&expected);
+        Reserved& numbers =
+            done != nullptr ? std::get<Reserved>(done->answers.back()) : std::get<Reserved>(expected);
+        EXPECT_FALSE(numbers.incarnation_ended);
+        numbers.incarnation_ended = is_marked;
+        const std::vector<Row> before = story.machine.rows();
+        EXPECT_EQ(story.ask(request, key), Outcome(expected));
+        EXPECT_EQ(story.machine.rows(), before);
+      }
+    }
+  }
+}
+
 TEST(Idempotency, RefusalsOfTheMachineAreRepeatedToo) {
   Story story;
   EXPECT_EQ(story.next("s", "too-early"), "not-found");

@@ -59,13 +59,15 @@ RC_GTEST_PROP(ApiProperty, AnswersComeBackEqual, ()) {
                               .count = 1,
                               .increment = 1,
                               .revision = test::any_unsigned(),
-                              .incarnation = test::any_unsigned()};
+                              .incarnation = test::any_unsigned(),
+                              .incarnation_ended = test::any_bool()};
   const machine::Reserved many{.first = test::any_signed(),
                                .last = test::any_signed(),
                                .count = test::any_signed(),
                                .increment = test::any_signed(),
                                .revision = test::any_unsigned(),
-                               .incarnation = test::any_unsigned()};
+                               .incarnation = test::any_unsigned(),
+                               .incarnation_ended = test::any_bool()};
   const std::vector<std::pair<ApiCall, machine::Answer>> answers{
       {ApiCall::Create, machine::Created{.sequence = any_api_sequence(), .is_new = test::any_bool()}},
       {ApiCall::Next, one},

@@ -82,7 +82,8 @@ std::vector<node::PeerMessage> any_forwarded() {
     life += seldom();
     term.value += seldom();
     const machine::Reserved numbers{test::any_signed(), test::any_signed(),   test::any_signed(),
-                                    test::any_signed(), test::any_unsigned(), test::any_unsigned()};
+                                    test::any_signed(), test::any_unsigned(), test::any_unsigned(),
+                                    seldom() != 0};
     if (are_answers)
       messages.emplace_back(node::ForwardedOutcome{id, life, seldom() ? test::any_outcome() : numbers});
     else

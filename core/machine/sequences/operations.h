@@ -108,6 +108,8 @@ struct Reserved {
   std::int64_t increment = 1;
   std::uint64_t revision = 0;
   std::uint64_t incarnation = 0;
+  /// The response is a replay, and the sequence has since been deleted or altered. Never stored.
+  bool incarnation_ended = false;
   bool operator==(const Reserved&) const = default;
 };
 

@@ -124,6 +124,10 @@ void Coordinator::conclude(Task task, machine::Outcome response, const Options& 
       return start(caller, DirectoryLookup(spaces, options.groups), options);
     }
     ++(response ? counts_.committed : counts_.failed);
+    if (const machine::Outcome* unused = driver->unused_result(); unused != nullptr && response)
+      return start(
+          caller, IncarnationCheck(driver->request().operation, std::move(response), *unused, options.groups),
+          options);
   }
   if (ranges::is_moved(response)) response.error().revision = 0;
   output_.replies.emplace_back(std::get<ClientRef>(caller.who), std::move(response), kNobody);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/node/commit/commit_recovery.h"
+#include "core/node/commit/incarnation_check.h"
 #include "core/node/commit/snapshot_read.h"
 #include "core/node/commit/transaction_driver.h"
 #include "core/node/effects.h"
@@ -59,8 +60,8 @@ class Coordinator {
     std::uint32_t lookups = 0;
     TransactionPlan::Settings settings{};
   };
-  using Work =
-      std::variant<TransactionDriver, SnapshotRead, RangeRead, RangeListing, DirectoryLookup, SingleRequest>;
+  using Work = std::variant<TransactionDriver, SnapshotRead, RangeRead, RangeListing, DirectoryLookup,
+                            SingleRequest, IncarnationCheck>;
   struct Task {
     Caller caller;
     Work work;

@@ -270,6 +270,7 @@ void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOu
 }
 
 void TransactionDriver::on_decision(machine::Outcome outcome, TaskOutput& out) {
+  is_replay_ = outcome && commit::reply_as<commit::Decided>(*outcome)->instead;
   // Without a hold or a record, the Decide was only a question.
   if (!outcome && failure_ && votes_.empty()) outcome = std::unexpected(not_committed(outcome.error()));
   if (!outcome && certainty(outcome.error().code) == Certainty::DidNotHappen)

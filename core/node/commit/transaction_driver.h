@@ -29,6 +29,8 @@ class TransactionDriver {
   bool may_be_refused() const { return plan_.may_be_refused(); }
   /// Whether a group has refused one of the conditions.
   bool is_doomed() const { return is_doomed_; }
+  /// If the response is a stored one: what this attempt would have returned instead. Otherwise null.
+  const machine::Outcome* unused_result() const { return is_replay_ && proposed_ ? &*proposed_ : nullptr; }
   void start(TaskOutput& out);
   void on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& out);
   /// The transaction aborts unless its decision is already on its way.
@@ -62,6 +64,7 @@ class TransactionDriver {
   std::set<GroupId> engaged_;
   std::optional<TransactionPlan::Settings> next_attempt_;
   bool is_doomed_ = false;
+  bool is_replay_ = false;
   std::uint32_t read_attempts_ = 1;
   /// The highest clock that the Probes have seen.
   std::uint64_t read_timestamp_ = 0;

@@ -147,6 +147,7 @@ void write_answer(const machine::Reserved& answer, v1::NextReply& reply) {
   reply.set_value(answer.last);
   reply.set_revision(answer.revision);
   reply.set_incarnation(answer.incarnation);
+  if (answer.incarnation_ended) reply.set_incarnation_ended(true);
 }
 
 void write_answer(const machine::Reserved& answer, v1::ReserveReply& reply) {
@@ -156,6 +157,7 @@ void write_answer(const machine::Reserved& answer, v1::ReserveReply& reply) {
   reply.set_increment(answer.increment);
   reply.set_revision(answer.revision);
   reply.set_incarnation(answer.incarnation);
+  if (answer.incarnation_ended) reply.set_incarnation_ended(true);
 }
 
 void write_answer(const machine::Found& answer, v1::GetReply& reply) {
@@ -199,7 +201,8 @@ machine::Answer read_next(const v1::NextReply& next) {
                            .count = 1,
                            .increment = 1,
                            .revision = next.revision(),
-                           .incarnation = next.incarnation()};
+                           .incarnation = next.incarnation(),
+                           .incarnation_ended = next.incarnation_ended()};
 }
 
 machine::Answer read_reserve(const v1::ReserveReply& reserve) {
@@ -208,7 +211,8 @@ machine::Answer read_reserve(const v1::ReserveReply& reserve) {
                            .count = reserve.count(),
                            .increment = reserve.increment(),
                            .revision = reserve.revision(),
-                           .incarnation = reserve.incarnation()};
+                           .incarnation = reserve.incarnation(),
+                           .incarnation_ended = reserve.incarnation_ended()};
 }
 
 machine::Answer read_list(const v1::ListReply& list) {

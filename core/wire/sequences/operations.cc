@@ -134,6 +134,7 @@ void write_answer(const machine::Reserved& from, proto::Reserved& to) {
   to.set_increment(from.increment);
   to.set_revision(from.revision);
   to.set_incarnation(from.incarnation);
+  to.set_incarnation_ended(from.incarnation_ended);
 }
 
 machine::Reserved read_reserved(const proto::Reserved& from) {
@@ -142,7 +143,8 @@ machine::Reserved read_reserved(const proto::Reserved& from) {
           .count = from.count(),
           .increment = from.increment(),
           .revision = from.revision(),
-          .incarnation = from.incarnation()};
+          .incarnation = from.incarnation(),
+          .incarnation_ended = from.incarnation_ended()};
 }
 
 std::expected<machine::Found, WireError> read_found(proto::Found& from) {

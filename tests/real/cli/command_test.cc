@@ -327,6 +327,9 @@ TEST(Render, JsonIsOneObjectALine) {
       .first = 6, .last = 6, .count = 1, .increment = 1, .revision = 2, .incarnation = 3};
   EXPECT_EQ(render_answer(Format::Json, next, reserved),
             "{\"name\":\"orders\",\"value\":6,\"revision\":2,\"incarnation\":3}\n");
+  machine::Reserved replayed = reserved;
+  replayed.incarnation_ended = true;
+  EXPECT_TRUE(render_answer(Format::Json, next, replayed).ends_with(",\"incarnation_ended\":true}\n"));
   EXPECT_EQ(
       render_error(Format::Json, next, {ErrorCode::TimedOut, "no answer"}, ""),
       "{\"error\":{\"code\":\"timed-out\",\"certainty\":\"may-have-happened\",\"detail\":\"no answer\"}}\n");

@@ -5,6 +5,7 @@
 
 #include "core/client/request_key.h"
 #include "core/client/verdict.h"
+#include "core/machine/sequences/replay.h"
 #include "core/wire/api.h"
 #include "core/wire/transactions.pb.h"
 #include "real/base/clock.h"
@@ -112,8 +113,16 @@ ClientResult<machine::Answer> Transport::write(machine::Request request, const R
   const bool is_own = !request.key;
   if (is_own) request.key = new_key();
   Content content = std::move(request);
-  return with_key(*std::get<machine::Request>(content).key, is_own, policy,
-                  [&](const std::string&) { return exchange(content, policy); });
+  auto& sent = std::get<machine::Request>(content);
+  auto answer =
+      with_key(*sent.key, is_own, policy, [&](const std::string&) { return exchange(content, policy); });
+  machine::for_each_allocation(
+      sent.operation, answer, [&](const std::string& name, const machine::Reserved& it) {
+        if (it.incarnation_ended)
+          endpoints_->reporter().log(ClientLogLevel::Warning,
+                                     "replayed numbers of a deleted or altered sequence name=" + name);
+      });
+  return answer;
 }
 
 ClientResult<machine::Answer> Transport::exchange(const Content& content, RetryPolicy policy) {
