@@ -67,6 +67,29 @@ TEST(Leader, EachGroupHasItsOwn) {
   EXPECT_EQ(story.begin(bar), "6->1");
 }
 
+TEST(Leader, AnotherGroupCountReplacesAllLeaders) {
+  const Content bar = machine::SequenceGet{"bar"};
+  const Content foo = machine::SequenceGet{"foo/1"};
+  for (const std::uint64_t groups : {1U, 4U}) {
+    Story story;
+    const auto redirect = [&](std::uint64_t attempt, NodeId leader, std::uint64_t count) {
+      story.client.received(
+          story.now(), {.attempt = {attempt}, .outcome = error(NotLeader), .leader = leader, .groups = count},
+          story.choices);
+      return story.actions();
+    };
+    EXPECT_EQ(story.begin(foo), "1->1");
+    EXPECT_EQ(redirect(1, NodeId{3}, 2), "2->3");
+    EXPECT_EQ(story.client.leader(GroupId{1}), NodeId{3});
+    // A restored cluster now runs at the same addresses.
+    EXPECT_EQ(story.begin(bar), "3->2");
+    EXPECT_EQ(redirect(3, NodeId{1}, groups), "4->1");
+    EXPECT_NE(story.client.leader(GroupId{1}), NodeId{3});
+    EXPECT_EQ(story.begin(bar), "5->1");
+    EXPECT_EQ(story.begin(foo), groups == 1 ? "6->1" : "6->3");
+  }
+}
+
 TEST(Leader, AFollowerThatForwardedTellsWhoLeads) {
   Story story;
   story.begin(next());
