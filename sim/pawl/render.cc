@@ -333,8 +333,8 @@ std::string to_text(const machine::Outcome& outcome) {
                    return fmt::format("created {} as {}", a.sequence.name, a.sequence.incarnation);
                  },
                  [](const machine::Reserved& a) {
-                   return fmt::format("reserved {}..{} r{} of {}", a.first, a.last, a.revision,
-                                      a.incarnation);
+                   return fmt::format("reserved {}..{} r{} of {}{}", a.first, a.last, a.revision,
+                                      a.incarnation, a.incarnation_ended ? ", which has ended" : "");
                  },
                  [](const machine::Deleted& a) { return fmt::format("deleted {}", a.incarnation); },
                  [](const machine::Found& a) {

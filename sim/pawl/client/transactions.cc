@@ -130,8 +130,11 @@ void transact(PawlSession& me) {
   const std::size_t else_count = machine::steps_of(transaction, machine::Branch::Else).size();
   machine::Request request{.key = std::nullopt, .operation = std::move(transaction)};
   if (me.choices().chance("client.key", 500'000)) request.key = me.fresh_key();
-  const machine::Outcome outcome = me.ask(std::move(request), seconds(2));
+  const machine::Outcome outcome = me.ask(request, seconds(2));
   if (!outcome) return;
+  // By now the transaction itself, or another client, may have deleted or altered its sequences.
+  if (request.key && me.choices().chance("client.repeats_transaction", 150'000))
+    (void)me.ask(std::move(request), seconds(2));
   const auto* done = std::get_if<machine::Transacted>(&*outcome);
   if (done == nullptr ||
       done->answers.size() != (done->branch == machine::Branch::Then ? then_count : else_count))

@@ -1,6 +1,7 @@
 #include "sim/pawl/model/model.h"
 
 #include "core/base/check.h"
+#include "sim/pawl/model/replays.h"
 #include "sim/pawl/model/texts.h"
 
 namespace pawl::sim::model {
@@ -62,7 +63,8 @@ void Model::forget_empty_roots() {
 
 machine::Outcome Model::apply_one(const Moment& moment, const machine::Request& request) {
   if (request.key)
-    if (auto known = answered_.known(moment, request)) return *std::move(known);
+    if (const auto known = answered_.known(moment, request))
+      return replayed(request.operation, *known, sequences_);
   const bool is_fenced = request.guard && !locks_.holds(moment, *request.guard);
   machine::Outcome outcome = std::unexpected(Error{ErrorCode::Fenced, {}});
   if (!is_fenced) outcome = change(moment, request);

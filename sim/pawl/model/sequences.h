@@ -26,6 +26,12 @@ class Sequences {
   /// The answer as of `at`, which is not before the one of the newest keep_from().
   machine::Outcome query(const machine::Query& query, LogIndex at) const;
 
+  /// 0 if there is no such sequence now.
+  std::uint64_t incarnation_of(const std::string& name) const {
+    const Standing* there = names_.newest(name);
+    return there == nullptr ? 0 : there->incarnation;
+  }
+
   void keep_from(LogIndex oldest) { names_.keep_from(oldest); }
 
   auto& names() { return names_; }

@@ -10,6 +10,7 @@
 #include "checker/decide/sequencer/sequencer.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/model/model.h"
+#include "sim/pawl/model/replays.h"
 #include "sim/pawl/oracle/lock_order.h"
 #include "sim/pawl/oracle/ordinals.h"
 #include "sim/pawl/oracle/rules.h"
@@ -79,7 +80,8 @@ void judge_keys(const NameCalls& name, Findings& findings, HistoryCounts& counts
     if (is_new) continue;
     if (found->second->request()->operation != request->operation) continue;  // judged by the script
     ++counts.replays;
-    if (!name.is_for_the_model && **found->second->outcome != **call->outcome)
+    if (!name.is_for_the_model &&
+        model::without_marks(*found->second->outcome) != model::without_marks(*call->outcome))
       findings.violated(oracle::kHistory, fmt::format("idempotency key {} on {} got two different responses",
                                                       *request->key, call->name()));
   }

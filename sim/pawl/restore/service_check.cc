@@ -17,6 +17,7 @@
 #include "core/machine/validate.h"
 #include "core/recovery/resume.h"
 #include "core/recovery/suspension.h"
+#include "sim/pawl/model/replays.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/restore/checks.h"
@@ -306,11 +307,12 @@ class ServiceCheck {
     if (!request.key || store::receipt_of(request.operation) != nullptr) return;
     const bool is_regrouped = node_.group_count() != rebuilt_.result.states.size();
     if (is_regrouped && !suits_group_count(request, node_.group_count())) return;
-    const machine::Outcome outcome = node_.ask(request);
+    const machine::Outcome outcome = model::without_marks(node_.ask(request));
     PAWL_SOMETIMES("restore.lost-write-is-retried", has_failed_with(outcome, ErrorCode::KeyExpired));
     if (has_failed_with(outcome, ErrorCode::KeyExpired) || has_failed_with(outcome, ErrorCode::AlreadyDone))
       return;
-    if (!model::matches(*call.outcome, outcome) && !is_recovered_response(request, outcome))
+    if (!model::matches(model::without_marks(*call.outcome), outcome) &&
+        !is_recovered_response(request, outcome))
       fail(outcome ? "a retry runs a second time" : "the retry of a write that took effect is refused",
            request, outcome);
   }

@@ -12,6 +12,7 @@
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/audit/entry_forecast.h"
+#include "sim/pawl/model/replays.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/refusals.h"
@@ -180,6 +181,8 @@ std::string StoreOracle::check_write(const Call& call, const machine::Outcome& r
                                                     !request.key || writes_.is_replay(request, response));
   };
   if (writes_.is_replay(request, response)) {
+    if (model::has_false_mark(request.operation, response, order_.state().objects.back().sequences))
+      return "that incarnation has not ended";
     // The record of a transaction without holds has not been compared with the model yet.
     const bool is_unchecked = transaction != nullptr && response && writes_.last_result(request) == nullptr &&
                               store::receipt_of(request.operation) == nullptr;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/machine/store/operations.h"
+#include "sim/pawl/model/replays.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
@@ -101,7 +102,7 @@ bool WriteChecks::is_replay(const machine::Request& request, const machine::Outc
   if (response && !outcome && outcome.error().code == ErrorCode::AlreadyDone) return true;
   const auto* done = outcome ? std::get_if<machine::Transacted>(&*outcome) : nullptr;
   const bool took_else = done != nullptr && done->branch == machine::Branch::Else;
-  return model::matches(outcome, response) ||
+  return model::matches(outcome, model::without_marks(response)) ||
          (is(ErrorCode::AlreadyDone) && response.error().took_else == took_else &&
           may_be_shortened(outcome, answer_bytes_max_));
 }
