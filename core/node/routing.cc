@@ -8,11 +8,20 @@
 #include "core/base/overloaded.h"
 #include "core/machine/roots.h"
 #include "core/machine/slot.h"
+#include "core/machine/store/operations.h"
 #include "core/node/commit/coordinator.h"
 #include "core/node/level_too_low.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
+namespace {
+
+bool needs_one_group(const machine::Request& request) {
+  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+  return transaction != nullptr && store::has_several_revisions(*transaction);
+}
+
+}  // namespace
 
 /// Where there is one group, which gets it as it is.
 void Node::overhear(const Input& input, Instant now) {
@@ -129,6 +138,11 @@ void Node::route(FromClient& input, Work& work) {
     if (query == nullptr && level_ < kUndoLevel &&
         commit::required_level(std::get<machine::Request>(input.content)) == kUndoLevel) {
       work.effects.reply.emplace_back(input.client, std::unexpected(level_too_low(kUndoLevel)), kNobody);
+      return;
+    }
+    if (query == nullptr && needs_one_group(std::get<machine::Request>(input.content))) {
+      const Error error{ErrorCode::InvalidArgument, "next_revision requires all names in one group"};
+      work.effects.reply.emplace_back(input.client, std::unexpected(error), kNobody);
       return;
     }
     coordinator_->begin(std::move(input), options_, level_);

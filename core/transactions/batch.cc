@@ -1,74 +1,196 @@
 #include "core/transactions/batch.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
+#include "core/machine/commit/footprint.h"
 #include "core/transactions/optimistic.h"
+#include "core/transactions/prefetch.h"
 
 namespace pawl::transactions {
 namespace {
 
-/// Each script runs on a copy of the transaction, and one conflict repeats them all.
-constexpr std::size_t kBatchItemsMax = 256;
+/// Conditions and steps. One conflict repeats all scripts of a batch.
+const tunable::Limit kBatchItemsMax({"limit.items-of-a-batch-of-scripts", 1024, 4, 12});
+/// Of what it writes, and of its replies.
+const tunable::Limit kBatchBytesMax({"limit.bytes-of-a-batch-of-scripts", 1U << 20U, 40, 160});
 
-bool has_room(const machine::Transaction& work) {
-  return work.conditions.size() + work.steps.size() < kBatchItemsMax;
+using ScriptReply = std::expected<std::string, Error>;
+
+/// A script's own error is a result like any other: the commit validates the reads that led to it.
+bool can_share_commit(const Draft& draft) {
+  if (draft.guard || draft.has_exceeded_limit || draft.was_killed) return false;
+  return draft.reply || draft.reply.error().code == ErrorCode::ScriptFailed;
 }
 
-/// `after` continues `before`.
-bool rewrites_a_key(const Optimistic& before, const Optimistic& after) {
-  const auto& earlier = before.state().work.steps;
-  std::set<Name> written;
-  for (const machine::Step& step : earlier) written.insert(name_of(step));
-  return std::ranges::any_of(
-      std::span(after.state().work.steps).subspan(earlier.size()), [&](const machine::Step& step) {
-        const Name name = name_of(step);
-        return written.contains(name) && !(before.holds_sequence(name) && after.holds_sequence(name));
-      });
+std::set<std::string> declared_keys(std::span<const BatchedScript> scripts) {
+  std::set<std::string> keys;
+  for (const BatchedScript& script : scripts)
+    for (const std::string& key : script.keys)
+      if (keys.size() < kBatchItemsMax.value()) keys.insert(key);
+  return keys;
 }
 
-/// Stops before the first script that cannot share the commit. `replies` gets those of the later scripts.
-Draft run_together(std::span<const BatchedScript> scripts, std::vector<std::string>& replies) {
-  replies.clear();
-  Optimistic work;
-  Draft whole = scripts.front()(work);
-  if (!whole.reply || whole.guard) return whole;
-  for (const BatchedScript& script : scripts.subspan(1)) {
-    if (!has_room(whole.transaction)) break;
-    Optimistic trial = work;
-    Draft next = script(trial);
-    if (!next.reply || next.guard || rewrites_a_key(work, trial)) break;
-    whole.has_several_reads = whole.has_several_reads || next.has_several_reads ||
-                              next.transaction.conditions.size() > whole.transaction.conditions.size();
-    whole.transaction = std::move(next.transaction);
-    replies.push_back(*std::move(next.reply));
-    work = std::move(trial);
+/// One attempt to run as many scripts as can share a commit.
+class BatchRun {
+ public:
+  BatchRun(const Scope& scope, const ClusterLayout& layout, Backend& backend)
+      : scope_(scope),
+        groups_(layout.groups),
+        backend_(backend),
+        can_separate_(layout.level >= kUndoLevel && !scope.ephemeral) {}
+
+  /// `replies` stays empty if the first script commits alone. The draft then has its reply.
+  Draft run(std::span<const BatchedScript> scripts, std::vector<ScriptReply>& replies) {
+    replies.clear();
+    for (const BatchedScript& script : scripts) {
+      const bool is_first = replies.empty();
+      if (!is_first && (is_full() || is_likely_to_clash(script))) break;
+      work_.set_savepoint();
+      Draft draft = script.run(work_, backend_);
+      if (is_first && (scripts.size() == 1 || !can_share_commit(draft) || work_.has_overflowed())) {
+        draft.transaction = work_.state().work;
+        return draft;
+      }
+      if (!can_share_commit(draft) || work_.has_overflowed()) break;
+      PAWL_SOMETIMES("transaction.failed-script-stays-in-its-batch", !draft.reply);
+      if (!draft.reply) work_.roll_back();
+      if (!accept(draft)) break;
+      replies.push_back(std::move(draft.reply));
+    }
+    return {.reply = std::string(), .transaction = transaction(), .has_several_reads = has_several_reads_};
   }
-  return whole;
-}
+
+ private:
+  bool is_full() const {
+    return kBatchItemsMax.is_reached_by(condition_count_ + step_count_) ||
+           kBatchBytesMax.is_reached_by(bytes_);
+  }
+
+  /// Saves running a script that accept() would probably refuse.
+  bool is_likely_to_clash(const BatchedScript& script) const {
+    if (script.keys.empty()) return false;
+    const Name name{scope_.space, script.keys.front()};
+    if (!can_separate_) return written_.contains(name) && !work_.holds_sequence(name);
+    const std::string routed_by = store::routing_name({name.space, name.key});
+    return has_rewrite_ && commit::group_of_name(routed_by, groups_) != group_;
+  }
+
+  /// What the latest script has added to the transaction.
+  machine::Transaction addition() const {
+    const machine::Transaction& all = work_.state().work;
+    return {{all.conditions.begin() + static_cast<std::ptrdiff_t>(condition_count_), all.conditions.end()},
+            {all.steps.begin() + static_cast<std::ptrdiff_t>(step_count_), all.steps.end()}};
+  }
+
+  bool rewrites_a_key(const machine::Step& step) const {
+    const Name name = name_of(step);
+    return written_keys_.contains(name) || (written_.contains(name) && !work_.holds_sequence(name));
+  }
+
+  /// Makes the latest script a part of the batch, unless it would share a revision of a key with another.
+  bool accept(const Draft& draft) {
+    const machine::Request request{{}, addition()};
+    const auto& added = std::get<machine::Transaction>(request.operation);
+    bytes_ += draft.reply ? draft.reply->size() : 0;
+    if (added.conditions.empty() && added.steps.empty()) return true;
+
+    const std::optional<GroupId> group = commit::group_of(request, groups_);
+    const bool can_separate = can_separate_ && group && group_.value_or(*group) == *group;
+    const bool has_rewrite =
+        has_rewrite_ || std::ranges::any_of(added.steps, [&](const auto& it) { return rewrites_a_key(it); });
+    if (has_rewrite && !can_separate) return false;
+    can_separate_ = can_separate;
+    has_rewrite_ = has_rewrite;
+    group_ = group;
+
+    has_several_reads_ =
+        has_several_reads_ || draft.has_several_reads || (condition_count_ > 0 && !added.conditions.empty());
+    if (!added.steps.empty() && step_count_ > 0) revision_starts_.insert(step_count_);
+    for (const machine::Step& step : added.steps) {
+      Name name = name_of(step);
+      // The key is in a condition, a receipt and the step.
+      bytes_ += 3 * name.key.size() + work_.value_size(name);
+      if (!work_.holds_sequence(name)) written_keys_.insert(name);
+      written_.insert(std::move(name));
+    }
+    condition_count_ += added.conditions.size();
+    step_count_ += added.steps.size();
+    return true;
+  }
+
+  /// Of the accepted scripts.
+  machine::Transaction transaction() const {
+    const machine::Transaction& all = work_.state().work;
+    const auto conditions = std::span(all.conditions).first(condition_count_);
+    machine::Transaction accepted{{conditions.begin(), conditions.end()}, {}};
+    // Sequences have no revisions to keep apart.
+    const bool separates = can_separate_ && !written_keys_.empty();
+    for (std::size_t at = 0; at < step_count_; ++at) {
+      if (separates && revision_starts_.contains(at)) {
+        Name name = name_of(all.steps[at]);
+        accepted.steps.emplace_back(store::operation({store::Receipt{
+            .space = std::move(name.space), .key = std::move(name.key), .next_revision = true}}));
+      }
+      accepted.steps.push_back(all.steps[at]);
+    }
+    PAWL_SOMETIMES("transaction.scripts-of-a-batch-write-one-key", has_rewrite_);
+    return accepted;
+  }
+
+  const Scope& scope_;
+  std::uint64_t groups_;
+  Backend& backend_;
+  Optimistic work_;
+  // The rest describes the accepted scripts.
+  std::size_t condition_count_ = 0;
+  std::size_t step_count_ = 0;
+  std::size_t bytes_ = 0;
+  std::set<Name> written_;
+  /// Those of `written_` that a script did not leave as a sequence.
+  std::set<Name> written_keys_;
+  /// The position of each script's first step, except for position 0.
+  std::set<std::size_t> revision_starts_;
+  /// Each script can get a revision of its own, because all names are in `group_`.
+  bool can_separate_;
+  std::optional<GroupId> group_;
+  /// Two scripts write one key.
+  bool has_rewrite_ = false;
+  bool has_several_reads_ = false;
+};
 
 }  // namespace
 
 std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<const BatchedScript> scripts,
-                                                       Backend& backend) {
+                                                       const ClusterLayout& layout, Backend& backend) {
   PAWL_CHECK(scripts.size() == 1 || (scripts.size() > 1 && !job.idempotency_key && job.watched.empty()));
-  std::vector<std::string> replies;
-  job.run = [&] { return run_together(scripts, replies); };
-  auto first = run_until_committed(job, backend);
-  if (!first && !replies.empty() && certainty(first.error().code) == Certainty::DidNotHappen) {
+  std::vector<ScriptReply> replies;
+  job.run = [&] {
+    Prefetch reads(backend, layout.groups, job.scope.space,
+                   scripts.size() > 1 ? declared_keys(scripts) : std::set<std::string>());
+    return BatchRun(job.scope, layout, reads).run(scripts, replies);
+  };
+  auto outcome = run_until_committed(job, backend);
+  if (!outcome && replies.size() > 1 && certainty(outcome.error().code) == Certainty::DidNotHappen) {
     // The refusal may be due to another script. The new run must not reuse the IDs of the earlier turns.
     scripts = scripts.first(1);
     job.id = ~job.id >> 2U;
-    first = run_until_committed(job, backend);
+    outcome = run_until_committed(job, backend);
   }
-  PAWL_SOMETIMES("transaction.scripts-share-a-commit", first.has_value() && !replies.empty());
-  std::vector<std::expected<Committed, Error>> results(1 + replies.size(), first);
-  if (first)
-    for (std::size_t at = 0; at < replies.size(); ++at) results[at + 1]->reply = std::move(replies[at]);
+  PAWL_SOMETIMES("transaction.scripts-share-a-commit", outcome.has_value() && replies.size() > 1);
+  std::vector<std::expected<Committed, Error>> results(std::max<std::size_t>(replies.size(), 1), outcome);
+  for (std::size_t at = 0; outcome && at < replies.size(); ++at) {
+    if (replies[at])
+      results[at]->reply = *std::move(replies[at]);
+    else
+      results[at] = std::unexpected(std::move(replies[at].error()));
+  }
   return results;
 }
 

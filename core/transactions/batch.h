@@ -1,23 +1,41 @@
 #pragma once
 // Runs several scripts one after another on one optimistic transaction, so that they share its reads and its
-// commit. A transaction leaves one version of a key, and watchers must see each script's. So the scripts of a
-// batch write different keys; sequences have no versions, and all of them may use the same.
+// commit. Each sees the writes of those before it, whichever names it uses.
+//
+// Watchers must see each script's version of a key under a revision of its own. A batch within one group
+// starts a new revision for each script that writes. Any other batch has a single revision, so its scripts
+// write different keys; sequences have no versions, and all of them may use the same.
 
+#include <cstdint>
 #include <expected>
 #include <functional>
 #include <span>
+#include <string>
 #include <vector>
 
+#include "core/base/feature_level.h"
 #include "core/transactions/rerun.h"
 
 namespace pawl::transactions {
 
-/// Runs a script on the given transaction. Draft::transaction is all of that, with the earlier scripts' work.
-using BatchedScript = std::function<Draft(Optimistic&)>;
+struct BatchedScript {
+  /// Runs the script on the given transaction, and reads through the given backend. It leaves
+  /// Draft::transaction empty.
+  std::function<Draft(Optimistic&, Backend&)> run;
+  /// The keys that it has declared. They are hints; it may use any.
+  std::vector<std::string> keys{};
+};
+
+/// What a batch must know before its first request.
+struct ClusterLayout {
+  std::uint64_t groups = 1;
+  FeatureLevel level = kStoreLevel;
+};
 
 /// Returns the results of the first scripts, at least one. The others have changed nothing. `job` describes
-/// the first script and has no `run`. With several scripts it has no idempotency key and watches nothing.
+/// the first script and has no `run`. With several scripts it has no idempotency key and watches nothing, and
+/// Committed::timestamp is that of the first revision.
 std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<const BatchedScript> scripts,
-                                                       Backend& backend);
+                                                       const ClusterLayout& layout, Backend& backend);
 
 }  // namespace pawl::transactions

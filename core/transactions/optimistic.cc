@@ -19,11 +19,6 @@ using store::request_as;
 /// Leaves room for a receipt with the longest key.
 constexpr std::size_t kWorkBytesMax = kTransactionBytesMax - 2 * store::kKeySizeMax;
 constexpr std::size_t kContentBytesMax = 64U << 20U;
-constexpr const char* kPlaceholderKey = "transaction";
-
-std::unexpected<Error> conflict(const std::string& cause) {
-  return std::unexpected(Error{ErrorCode::Conflict, cause + "; run the transaction again"});
-}
 
 std::unexpected<Error> changed_since_read() {
   return conflict("a key or sequence has changed since the transaction read it; nothing was changed");
@@ -31,6 +26,10 @@ std::unexpected<Error> changed_since_read() {
 
 Error too_large() {
   return {ErrorCode::Exhausted, "the transaction's writes and the names that it read exceed 2 MiB: split it"};
+}
+
+std::size_t added_bytes(const machine::Transaction& addition) {
+  return encoded_size(addition) - encoded_size(machine::Transaction{});
 }
 
 machine::Valid check_step(const Step& step) {
@@ -51,25 +50,6 @@ machine::Valid check_step(const Step& step) {
   };
   return has_request(step, names_revision) ? machine::invalid("a step cannot read at another revision")
                                            : valid;
-}
-
-machine::Condition comparison(store::KeyCompare keys, store::Target target, std::uint64_t number) {
-  keys.target = target;
-  keys.number = static_cast<std::int64_t>(number);
-  return store::condition(std::move(keys));
-}
-
-/// A name in a group that the commit needs anyway.
-Name home_of(const machine::Transaction& work) {
-  if (!work.steps.empty()) return name_of(work.steps.front());
-  Name home;
-  if (!work.conditions.empty()) {
-    home = name_of(work.conditions.front());
-    if (home.key.empty())
-      home.key = std::visit([](const auto& it) { return it.name; }, work.conditions.front());
-  }
-  if (home.key.empty()) home.key = kPlaceholderKey;
-  return home;
 }
 
 }  // namespace
@@ -193,8 +173,10 @@ std::optional<machine::Query> Optimistic::next_read(const Name& name, const Reco
 }
 
 std::optional<Optimistic::Progress> Optimistic::load(const Name& name, Record& record, WallTime now) {
-  if (content_bytes_ > kContentBytesMax)
+  if (content_bytes_ > kContentBytesMax) {
+    has_overflowed_ = true;
     return Error{ErrorCode::Exhausted, "the transaction uses more than 64 MiB of values: split it"};
+  }
   if (auto query = next_read(name, record)) return *std::move(query);
   while (record.applied < record.writes.size()) {
     const auto result = preview(record.writes[record.applied], record.content, now);
@@ -313,7 +295,9 @@ Optimistic::Status Optimistic::add_condition(const machine::Condition& condition
 Optimistic::Status Optimistic::add_writes(const std::vector<Step>& writes) {
   if (auto status = reserve_bytes({{}, writes}); !status) return status;
   for (const Step& write : writes) {
-    Record& record = records_[name_of(write)];
+    const Name name = name_of(write);
+    Record& record = records_[name];
+    if (savepoint_) savepoint_->records.try_emplace(name, record);
     record.needs_current = record.needs_current || needs_current(write);
     if (overwrites(write)) {
       record.is_overwritten = true;
@@ -327,8 +311,11 @@ Optimistic::Status Optimistic::add_writes(const std::vector<Step>& writes) {
 }
 
 Optimistic::Status Optimistic::reserve_bytes(const machine::Transaction& addition) {
-  const std::size_t bytes = encoded_size(addition) - encoded_size(machine::Transaction{});
-  if (work_bytes_ + bytes > kWorkBytesMax) return std::unexpected(too_large());
+  const std::size_t bytes = added_bytes(addition);
+  if (work_bytes_ + bytes > kWorkBytesMax) {
+    has_overflowed_ = true;
+    return std::unexpected(too_large());
+  }
   work_bytes_ += bytes;
   return {};
 }
@@ -340,79 +327,30 @@ void Optimistic::set_content(Record& record, Content content, std::size_t applie
   record.applied = applied;
 }
 
+void Optimistic::set_savepoint() { savepoint_ = Savepoint{state_.work.steps.size(), state_.last_number}; }
+
+void Optimistic::roll_back() {
+  PAWL_CHECK(savepoint_.has_value());
+  for (auto& [name, before] : std::exchange(savepoint_->records, {})) {
+    Record& record = records_.at(name);
+    set_content(record, before.content, before.applied);
+    record = std::move(before);
+  }
+  for (std::vector<Step>& steps = state_.work.steps; steps.size() > savepoint_->step_count; steps.pop_back())
+    work_bytes_ -= added_bytes({{}, {steps.back()}});
+  state_.last_number = savepoint_->last_number;
+}
+
+std::size_t Optimistic::value_size(const Name& name) const {
+  const auto record = records_.find(name);
+  if (record == records_.end()) return 0;
+  const std::optional<store::KeyValue>& entry = record->second.content.entry;
+  return entry ? entry->value.size() : 0;
+}
+
 bool Optimistic::holds_sequence(const Name& name) const {
   const auto record = records_.find(name);
   return record != records_.end() && record->second.content.sequence.has_value();
-}
-
-machine::Transaction Optimistic::validation(store::Receipt receipt) const {
-  if (receipt.key.empty()) {
-    Name home = home_of(state_.work);
-    receipt.space = std::move(home.space);
-    receipt.key = std::move(home.key);
-  }
-  return {state_.work.conditions, {store::operation({std::move(receipt)})}};
-}
-
-machine::Transaction Optimistic::commit(store::Receipt receipt) const {
-  machine::Transaction transaction = validation(std::move(receipt));
-  transaction.steps.insert(transaction.steps.end(), state_.work.steps.begin(), state_.work.steps.end());
-  return transaction;
-}
-
-machine::Transaction Optimistic::lookup(store::Receipt receipt) const {
-  machine::Transaction transaction = validation(std::move(receipt));
-  // The caller has the right to read this name.
-  const Name name = name_of(transaction.conditions.front());
-  const auto* on_keys = std::get_if<machine::StoreCondition>(&state_.work.conditions.front());
-  const machine::Condition never =
-      on_keys != nullptr ? comparison(*on_keys->compare, store::Target::UnchangedSince, UINT64_MAX)
-                         : machine::SequenceStands{.name = name.key, .incarnation = kNumberMax};
-  transaction.conditions = {never};
-  return transaction;
-}
-
-std::optional<store::Receipt> Optimistic::at_first_read(store::Receipt receipt) const {
-  if (!has_reads()) return std::nullopt;
-  Name read = name_of(state_.work.conditions.front());
-  if (read.key.empty()) {
-    const store::KeyCompare& range =
-        *std::get<machine::StoreCondition>(state_.work.conditions.front()).compare;
-    read.key = (range.prefix.empty() ? range.start : range.prefix).substr(0, store::kKeySizeMax);
-    if (read.key.empty()) read.key = kPlaceholderKey;
-  }
-  const Name written = home_of(state_.work);
-  const bool has_same_root = read.space.empty() ? machine::root_of(read.key) == machine::root_of(written.key)
-                                                : !store::is_ranged(read.space) || read.key == written.key;
-  if (read.space == written.space && has_same_root) return std::nullopt;
-  receipt.space = std::move(read.space);
-  receipt.key = std::move(read.key);
-  return receipt;
-}
-
-store::Receipt Optimistic::receipt(bool has_user_key) const {
-  const std::uint64_t hash = machine::fingerprint({.key = {}, .operation = state_.work});
-  return {.fingerprint = has_user_key ? 0 : hash, .response = Bytes(std::to_string(hash))};
-}
-
-std::expected<std::uint64_t, Error> Optimistic::commit_timestamp(const machine::Outcome& outcome) const {
-  if (!outcome && outcome.error().code == ErrorCode::Conflict)
-    return conflict("the transaction's reads are out of date: " + outcome.error().detail);
-  if (!outcome) return std::unexpected(outcome.error());
-  const store::ReceiptReply* reply = receipt_in(*outcome);
-  if (reply == nullptr)
-    return std::unexpected(Error{ErrorCode::LeadershipLost, "the leader sent a response of the wrong type"});
-  if (reply->response == receipt(false).response) return reply->timestamp;
-  return std::unexpected(
-      Error{ErrorCode::AlreadyDone,
-            "an earlier run with this idempotency key has committed; discard this run's results",
-            reply->timestamp});
-}
-
-const store::ReceiptReply* receipt_in(const machine::Answer& answer) {
-  const auto* done = std::get_if<machine::Transacted>(&answer);
-  if (done == nullptr || done->answers.empty()) return nullptr;
-  return store::reply_as<store::ReceiptReply>(done->answers.front());
 }
 
 }  // namespace pawl::transactions

@@ -66,6 +66,15 @@ class Optimistic {
   /// this run's results, such as sequence numbers, are then void.
   std::expected<std::uint64_t, Error> commit_timestamp(const machine::Outcome& outcome) const;
 
+  /// Begins a part of the transaction whose writes can be taken back. It lasts until the next call.
+  void set_savepoint();
+  /// Discards the writes since set_savepoint(). The reads remain conditions of the commit.
+  void roll_back();
+  /// Whether a step has failed because the transaction as a whole is too large.
+  bool has_overflowed() const { return has_overflowed_; }
+  /// The size of the name's value after the steps so far; 0 if that is not known.
+  std::size_t value_size(const Name& name) const;
+
   bool has_reads() const { return !state_.work.conditions.empty(); }
   bool has_writes() const { return !state_.work.steps.empty(); }
   const State& state() const { return state_; }
@@ -88,6 +97,12 @@ class Optimistic {
     std::size_t applied = 0;
     std::optional<machine::Condition> key_condition;
     std::optional<machine::Condition> sequence_condition;
+  };
+  struct Savepoint {
+    std::size_t step_count = 0;
+    std::optional<std::int64_t> last_number{};
+    /// As they were before their first write.
+    std::map<Name, Record> records{};
   };
   using Status = std::expected<void, Error>;
 
@@ -117,8 +132,10 @@ class Optimistic {
   std::map<std::string, std::uint64_t> scan_timestamps_;
   std::optional<machine::Query> pending_read_;
   std::optional<MergedScan> scan_;
+  std::optional<Savepoint> savepoint_;
   std::size_t work_bytes_ = 0;
   std::size_t content_bytes_ = 0;
+  bool has_overflowed_ = false;
 };
 
 /// The receipt in the response to commit() or validation(); null if there is none.

@@ -147,6 +147,13 @@ class Reruns {
 
 }  // namespace
 
+std::vector<machine::Outcome> Backend::submit_all(std::vector<Ask> asks) {
+  std::vector<machine::Outcome> outcomes;
+  outcomes.reserve(asks.size());
+  for (Ask& ask : asks) outcomes.push_back(submit(std::move(ask)));
+  return outcomes;
+}
+
 JobResult run_until_committed(const Rerun& job, Backend& backend) { return Reruns(job, backend).run(); }
 
 }  // namespace pawl::transactions

@@ -19,6 +19,8 @@ class Backend {
   virtual ~Backend() = default;
   /// Blocks until the outcome is known.
   virtual machine::Outcome submit(Ask ask) = 0;
+  /// The same for requests that may run in any order.
+  virtual std::vector<machine::Outcome> submit_all(std::vector<Ask> asks);
   /// Valid after a submit().
   virtual std::uint64_t group_count() const = 0;
 };

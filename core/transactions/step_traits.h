@@ -1,6 +1,7 @@
 // What an optimistic transaction must read before a step, and the form in which it buffers a write.
 #pragma once
 
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -8,6 +9,16 @@
 #include "core/transactions/optimistic.h"
 
 namespace pawl::transactions {
+
+inline std::unexpected<Error> conflict(const std::string& cause) {
+  return std::unexpected(Error{ErrorCode::Conflict, cause + "; run the transaction again"});
+}
+
+inline machine::Condition comparison(store::KeyCompare keys, store::Target target, std::uint64_t number) {
+  keys.target = target;
+  keys.number = static_cast<std::int64_t>(number);
+  return store::condition(std::move(keys));
+}
 
 /// Whether the step is a store operation whose request satisfies the predicate.
 bool has_request(const machine::Step& step, const auto& predicate) {

@@ -12,7 +12,7 @@ namespace pawl::real::scripts {
 
 class Attempt {
  public:
-  Attempt(const Job& job, Backend& backend, Budget& budget, transactions::Optimistic& work)
+  Attempt(const Job& job, transactions::Backend& backend, Budget& budget, transactions::Optimistic& work)
       : job_(job), backend_(backend), budget_(budget), optimistic_(work), guard_(job.guard) {}
 
   Reply run(const Script& script);
@@ -38,7 +38,7 @@ class Attempt {
   machine::Outcome read(machine::Query query);
 
   const Job& job_;
-  Backend& backend_;
+  transactions::Backend& backend_;
   Budget& budget_;
   transactions::Optimistic& optimistic_;
   std::optional<machine::Guard> guard_;

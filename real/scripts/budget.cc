@@ -53,8 +53,10 @@ void Budget::stop(Error reason) {
   if (std::exchange(is_running_, false)) stop_reason_ = std::move(reason);
 }
 
+Duration Budget::cpu_time() const { return {read_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_start_ns_}; }
+
 void Budget::check_time() {
-  const Duration used{read_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_start_ns_};
+  const Duration used = cpu_time();
   if (used > kCpuTimeMax) exceed(kCpuTimeMax.ns / seconds(1).ns, "seconds of CPU time");
   if (used > kHeavyCpuTime) become_heavy();
   if (kills_seen_ && *kills_seen_ != controls_.kills) {

@@ -1,6 +1,7 @@
 #pragma once
 // What one run may still use. Once it has stopped it stays stopped, so catching the error gains nothing.
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <optional>
@@ -32,7 +33,10 @@ class Budget {
   bool charge_call();
   /// The bytes count even if it returns false.
   bool charge_memory(std::size_t bytes);
-  void release_memory(std::size_t bytes) { memory_bytes_ -= bytes; }
+  /// They may be garbage of an earlier run.
+  void release_memory(std::size_t bytes) { memory_bytes_ -= std::min(bytes, memory_bytes_); }
+  std::size_t memory_bytes() const { return memory_bytes_; }
+  Duration cpu_time() const;
 
   /// Only the first reason is kept.
   void stop(Error reason);

@@ -31,7 +31,11 @@ inline constexpr int kHeavyRunsMax = 4;
 inline constexpr std::size_t kWorkersMax = 64;
 /// For the scripts of one first key, unless they update it; then they get one.
 inline constexpr std::size_t kWorkersPerKeyMax = 32;
-inline constexpr std::size_t kBatchJobsMax = 128;
+inline constexpr std::size_t kBatchJobsMax = 256;
+/// No further script joins a batch this long after its first one has ended.
+inline constexpr Duration kBatchTimeMax = milliseconds(100);
+/// A worker keeps its Lua state, with the compiled scripts, while that takes no more.
+inline constexpr std::size_t kKeptStateBytesMax = 1U << 20U;
 inline constexpr std::size_t kQueueBytesMax = 64U << 20U;
 inline constexpr std::size_t kCacheBytesMax = 32U << 20U;
 

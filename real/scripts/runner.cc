@@ -1,35 +1,43 @@
 #include "real/scripts/runner.h"
 
+#include <algorithm>
 #include <iterator>
+#include <span>
 #include <system_error>
 #include <tuple>
 #include <utility>
 
 namespace pawl::real::scripts {
 
-void Runner::submit(Job job, std::unique_ptr<Backend> backend, Done done) {
+void Runner::submit(Submission submission) {
   std::unique_lock lock(mutex_);
-  if (auto refusal = admit(job)) {
+  if (auto refusal = admit(submission)) {
     lock.unlock();
-    return done(std::unexpected(*std::move(refusal)));
+    return submission.done({{.result = std::unexpected(*std::move(refusal))}});
   }
-  queues_.add({std::move(job), std::move(backend), std::move(done)});
-  if (queues_.ready_count() > idle_workers_) std::ignore = start_worker();
-  if (queues_.ready_count() > 0) has_work_.notify_one();
+  queues_.add(std::move(submission));
+  wake_worker();
 }
 
-std::optional<Error> Runner::admit(const Job& job) {
+std::optional<Error> Runner::admit(Submission& submission) {
   if (controls_.is_stopping) return Error{ErrorCode::ShuttingDown, "this node is shutting down; try another"};
-  if (queues_.bytes() + job.size_bytes > kQueueBytesMax)
+  // Long pipelines must not cause another client's script to be refused.
+  if (queues_.bytes() + submission.size_bytes() > kQueueBytesMax / 4) submission.jobs.resize(1);
+  if (queues_.bytes() + submission.jobs.front()->size_bytes > kQueueBytesMax)
     return Error{ErrorCode::Overloaded, "too many scripts are waiting on this node; try again"};
   return workers_.empty() ? start_worker() : std::nullopt;
+}
+
+void Runner::wake_worker() {
+  if (queues_.ready_count() > idle_workers_) std::ignore = start_worker();
+  if (queues_.ready_count() > 0) has_work_.notify_one();
 }
 
 std::optional<Error> Runner::start_worker() {
   if (controls_.is_stopping || workers_.size() == kWorkersMax) return std::nullopt;
   try {
     workers_.emplace_back([this] {
-      for (auto batch = next_batch(); !batch.empty(); batch = next_batch()) run(batch);
+      while (std::optional<Batch> batch = next_batch()) run(*batch);
     });
     ++idle_workers_;
   } catch (const std::system_error& error) {
@@ -38,39 +46,39 @@ std::optional<Error> Runner::start_worker() {
   return std::nullopt;
 }
 
-std::vector<QueuedJob> Runner::next_batch() {
+std::optional<Batch> Runner::next_batch() {
   std::unique_lock lock(mutex_);
   has_work_.wait(lock, [&] { return queues_.ready_count() > 0 || controls_.is_stopping; });
-  if (queues_.ready_count() == 0) return {};
+  if (queues_.ready_count() == 0) return std::nullopt;
   --idle_workers_;
-  std::vector<QueuedJob> batch = queues_.take_batch();
+  Batch batch = queues_.take_batch();
   // One release can make many jobs ready. Each worker that takes one calls the next.
-  if (queues_.ready_count() > idle_workers_) std::ignore = start_worker();
-  if (queues_.ready_count() > 0) has_work_.notify_one();
+  wake_worker();
   return batch;
 }
 
-void Runner::run(std::vector<QueuedJob>& batch) {
-  const KeyQueues::Key key = KeyQueues::key_of(batch.front().job);
-  bool is_released = false;
-  const auto release = [&](std::size_t finished, bool is_exclusive) {
-    if (std::exchange(is_released, true)) return;
-    const auto rest = std::make_move_iterator(batch.begin() + static_cast<std::ptrdiff_t>(finished));
-    queues_.release(key, std::vector<QueuedJob>(rest, std::make_move_iterator(batch.end())), is_exclusive);
-  };
+void Runner::run(Batch& batch) {
   std::vector<JobRun> runs;
-  runs.reserve(batch.size());
-  for (const QueuedJob& queued : batch) runs.push_back({queued.job, *queued.backend});
+  for (const auto& [submission, count] : batch.members)
+    for (const JobPtr& job : std::span(submission.jobs).first(count))
+      runs.push_back({*job, submission.backend->deadline()});
   // A heavy script must not keep the others of its key waiting.
-  BatchResult outcome = run_jobs(runs, controls_, [&] {
+  bool is_released = false;
+  BatchResult outcome = run_jobs(runs, *batch.members.front().submission.backend, controls_, [&] {
     const std::scoped_lock lock(mutex_);
-    release(1, true);
-    if (queues_.ready_count() > idle_workers_) std::ignore = start_worker();
-    has_work_.notify_one();
+    queues_.release(batch, 1, true);
+    is_released = true;
+    wake_worker();
   });
-  for (std::size_t at = 0; at < outcome.results.size(); ++at) batch[at].done(std::move(outcome.results[at]));
+  std::size_t members = 0;
+  for (auto next = outcome.finished.begin(); next != outcome.finished.end(); ++members) {
+    const auto& [submission, count] = batch.members[members];
+    const auto end = next + std::min(static_cast<std::ptrdiff_t>(count), outcome.finished.end() - next);
+    submission.done({std::move_iterator(next), std::move_iterator(end)});
+    next = end;
+  }
   const std::scoped_lock lock(mutex_);
-  release(outcome.results.size(), outcome.updates_first_key);
+  if (!is_released) queues_.release(batch, members, outcome.updates_first_key);
   ++idle_workers_;
 }
 

@@ -15,12 +15,12 @@ namespace pawl::real::scripts {
 
 class Runner {
  public:
-  using Done = std::function<void(JobResult)>;
+  using Done = std::function<void(std::vector<FinishedJob>)>;
 
   ~Runner() { stop(); }
 
-  /// `done` is called exactly once, on any thread.
-  void submit(Job job, std::unique_ptr<Backend> backend, Done done);
+  /// Its `done` is called exactly once, on any thread.
+  void submit(Submission submission);
   /// Stops the heavy runs. False if there is none.
   bool kill();
   /// Ends the jobs that are not committing with ShuttingDown, and refuses new ones.
@@ -31,12 +31,13 @@ class Runner {
   Cache& cache() { return cache_; }
 
  private:
-  // These two require the mutex.
+  // These three require the mutex.
   std::optional<Error> start_worker();
-  std::optional<Error> admit(const Job& job);
-  /// Empty once the runner has stopped.
-  std::vector<QueuedJob> next_batch();
-  void run(std::vector<QueuedJob>& batch);
+  std::optional<Error> admit(Submission& submission);
+  void wake_worker();
+  /// None once the runner has stopped.
+  std::optional<Batch> next_batch();
+  void run(Batch& batch);
 
   Cache cache_;
   Controls controls_;

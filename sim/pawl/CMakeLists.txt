@@ -22,7 +22,7 @@ pawl_library(pawl_under_test
   oracle/cost.cc oracle/responses.cc store/accounting.cc store/key_ages.cc store/request_limits.cc store/told_leases.cc
   oracle/lease_bound.cc store/reply_order.cc store/workloads_pipeline.cc
   store/range_moves.cc store/workloads_ranges.cc
-  store/progress.cc store/workloads_contention.cc store/workloads_malformed.cc
+  store/progress.cc store/workloads_contention.cc store/workloads_malformed.cc store/workloads_scripts.cc
   store/imports.cc store/workloads_import.cc
   audit/entry_forecast.cc audit/forks.cc audit/hashes.cc audit/node_audit.cc audit/operator_orders.cc audit/reports.cc
   audit/retry_audit.cc audit/watch_audit.cc store/workloads_edges.cc

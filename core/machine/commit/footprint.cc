@@ -77,6 +77,7 @@ FeatureLevel level_of_step(const auto& step) {
   const auto* compact = store::request_as<store::CompactRequest>(step);
   if (compact != nullptr && compact->skip_to != 0) return kIsolationLevel;
   const auto* receipt = store::request_as<store::Receipt>(step);
+  if (receipt != nullptr && receipt->next_revision) return kUndoLevel;
   if (receipt != nullptr && receipt->ephemeral) return kIsolationLevel;
   return std::holds_alternative<machine::StoreOperation>(step) ? kStoreLevel : kBaseLevel;
 }

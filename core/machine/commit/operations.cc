@@ -31,6 +31,8 @@ Valid validate_message(const Prepare& prepare) {
   if (!prepare.part || (prepare.transfer && !ranges::is_valid(*prepare.transfer)) ||
       !are_claims(prepare.claims) || (prepare.guard && !machine::validate_name(prepare.guard->lock, {})))
     return require(false);
+  // All parts commit at one timestamp.
+  if (store::has_several_revisions(*prepare.part)) return require(false);
   for (const machine::Condition& condition : prepare.part->conditions)
     if (auto valid = validate_condition(condition, {}); !valid) return valid;
   for (const machine::Branch branch : machine::kBranches)

@@ -63,6 +63,9 @@ store::Writer StateMachine::writer(Applying& applying) {
 }
 
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {
+  // The previous receipt has advanced the clock, so the writer takes the next timestamp.
+  if (const auto* receipt = store::request_as<store::Receipt>(operation); receipt != nullptr)
+    if (receipt->next_revision) applying.timestamp = 0;
   store::Writer keys = writer(applying);
   if (const auto* step = store::request_as<store::ImportRequest>(operation)) {
     const store::LeaseIssuer issue = [&](const std::string& name) {

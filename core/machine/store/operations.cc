@@ -148,6 +148,15 @@ const Receipt* receipt_of(const machine::Operation& operation) {
   return request_as<Receipt>(transaction->steps.front());
 }
 
+bool starts_revision(const machine::Step& step) {
+  const auto* receipt = request_as<Receipt>(step);
+  return receipt != nullptr && receipt->next_revision;
+}
+
+bool has_several_revisions(const machine::Transaction& transaction) {
+  return std::ranges::any_of(transaction.steps, starts_revision);
+}
+
 std::uint64_t read_timestamp(const machine::StoreOperation& operation) {
   const auto timestamp = [](const auto& request) -> std::uint64_t {
     if constexpr (requires { request.as_of + request.revision; })

@@ -122,6 +122,9 @@ const T* reply_as(const std::variant<Kinds...>& any) {
 
 /// The first step of a transaction, if it is a receipt.
 const Receipt* receipt_of(const machine::Operation& operation);
+/// Whether the step is a receipt with `next_revision`.
+bool starts_revision(const machine::Step& step);
+bool has_several_revisions(const machine::Transaction& transaction);
 /// The timestamp that a historical read names; 0 if it names none.
 std::uint64_t read_timestamp(const machine::StoreOperation& operation);
 /// The key of a set with `append_number`.

@@ -60,6 +60,11 @@ Valid validate_fields(const store::CompactRequest& compact) {
              : invalid("give revision, manual or skip_to");
 }
 
+Valid validate_fields(const store::Receipt& receipt) {
+  return receipt.next_revision && receipt.ephemeral ? invalid("ephemeral keys cannot use next_revision")
+                                                    : Valid{};
+}
+
 Valid validate_fields(const store::ValuesQuery& query) { return store::validate_values_query(query); }
 
 Valid validate_fields(const store::ScanKeysRequest& scan) {
@@ -101,6 +106,18 @@ Valid validate_store_step(const StoreOperation& operation, bool has_number) {
   const auto* set = store::request_as<store::SetKeyRequest>(operation);
   if (set != nullptr && set->append_number && !has_number)
     return invalid("append_number requires an earlier step that takes a number from a sequence");
+  return {};
+}
+
+Valid validate_receipt_position(const Transaction& transaction, const Step& step) {
+  const auto* receipt = store::request_as<store::Receipt>(step);
+  if (receipt == nullptr) return {};
+  const bool is_first = &step == transaction.steps.data();
+  if (transaction.else_steps || (!is_first && !receipt->next_revision))
+    return invalid("a receipt must be the first step of a transaction without an else branch");
+  if (receipt->next_revision &&
+      (is_first || store::request_as<store::Receipt>(transaction.steps.front()) == nullptr))
+    return invalid("next_revision requires an earlier receipt as the first step");
   return {};
 }
 
@@ -166,9 +183,7 @@ Valid validate_store_steps(const Transaction& transaction) {
       const auto* operation = std::get_if<StoreOperation>(&step);
       if (operation == nullptr) continue;
       if (auto valid = validate_store_step(*operation, has_number); !valid) return valid;
-      if (store::request_as<store::Receipt>(step) != nullptr &&
-          (&step != transaction.steps.data() || transaction.else_steps))
-        return invalid("a receipt must be the first step of a transaction without an else branch");
+      if (auto valid = validate_receipt_position(transaction, step); !valid) return valid;
     }
   }
   return {};

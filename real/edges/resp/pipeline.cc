@@ -270,18 +270,19 @@ bool Pipeline::submit(node::Ask& content, std::shared_ptr<Continuation> then, Su
   return true;
 }
 
-AnswerNumber Pipeline::block() {
+AnswerNumber Pipeline::expect_change() {
   const AnswerNumber number = responder_.answers().expect();
   add_pending(Kind::Change, 0);
-  is_blocked_ = true;
   return number;
 }
 
 bool Pipeline::ask_alone(std::shared_ptr<Continuation> then, machine::Query first) {
   if (responder_.pending_count() > 0) return false;
   if (machine::is_listing(first) && !asks_.may_list(responder_.shared_from_this())) return false;
-  asks_.ask({responder_.shared_from_this(), block(), kWhole, Shape::Page, std::move(then)}, std::move(first),
-            node::WhenNotLeader::Forward);
+  is_blocked_ = true;
+  Single single{responder_.shared_from_this(), expect_change(), kWhole, Shape::Page, std::move(then)};
+  single.began_at = read_monotonic();
+  asks_.ask(std::move(single), std::move(first), node::WhenNotLeader::Forward);
   return true;
 }
 
@@ -289,9 +290,10 @@ bool Pipeline::list(std::shared_ptr<Continuation> then, machine::Query first) {
   if (responder_.pending_count() > 0 || !asks_.may_list(responder_.shared_from_this())) return false;
   asked_kind_ = Kind::Look;
   is_blocked_ = true;
-  asks_.ask(
-      {responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::Page, std::move(then)},
-      std::move(first), when_not_leader());
+  Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::Page,
+                std::move(then)};
+  single.began_at = read_monotonic();
+  asks_.ask(std::move(single), std::move(first), when_not_leader());
   responder_.add_pending(1);
   return true;
 }

@@ -55,8 +55,8 @@ class Pipeline {
   bool list(std::shared_ptr<Continuation> then, machine::Query first);
   /// Begins a command that runs alone, with a query. `then` may go on to write.
   bool ask_alone(std::shared_ptr<Continuation> then, machine::Query first);
-  /// Begins a command that runs alone, and that the caller settles. Requires that nothing is pending.
-  AnswerNumber block();
+  /// Begins a command that the caller runs and settles. The caller also keeps later ones from overtaking it.
+  AnswerNumber expect_change();
 
  private:
   /// The pending requests are all of one kind.

@@ -41,30 +41,24 @@ scripts::Reply run_queue(scripts::Attempt& attempt, const std::vector<PlannedAns
   return out;
 }
 
-void add_job_result(std::string& out, const scripts::JobResult& result, const char* failure_prefix,
-                    Protocol protocol) {
-  if (result) {
-    out += result->reply;
-  } else if (result.error().code == ErrorCode::Conflict) {
-    out += protocol == Protocol::Resp3 ? "_\r\n" : "*-1\r\n";
-  } else if (result.error().code == ErrorCode::ScriptFailed) {
-    add_error(out, failure_prefix + result.error().detail);
-  } else {
-    add_key_error(out, result.error());
-  }
-}
-
 }  // namespace
+
+bool ScriptCommands::may_follow(const Command& command) const {
+  const CommandFacts* facts = find_command(command[0]);
+  return !queue_.empty() && is_shareable_ && queue_.has_room() && facts != nullptr &&
+         facts->name.starts_with("eval");
+}
 
 bool ScriptCommands::run(const Command& command, const CommandFacts& facts,
                          TransactionCommands& transactions) {
-  if (!transactions.is_open() && responder_.pending_count() > 0) return false;
+  if (!transactions.is_open() && responder_.pending_count() > 0 && !may_follow(command)) return false;
   if (facts.name != "script") {
     auto script = read_script(command, facts.name);
     if (!script) return transactions.complain(script.error());
     if (transactions.is_open()) return transactions.queue(*std::move(script));
     scripts::Job job = scripts::job_for(*std::move(script));
     job.batch_user = responder_.access().caller()->user;
+    job.layout = {asks_.group_count(), asks_.node().feature_level()};
     return start(std::move(job));
   }
   const CommandFacts* subcommand = find_subcommand(facts, command[1]);
@@ -160,15 +154,9 @@ bool ScriptCommands::start(scripts::Job job, const char* failure_prefix) {
   job.on_missing = asks_.on_missing();
   job.scope.space = responder_.database().space();
   job.incr_creates_key = asks_.incr_creates_key() && job.scope.is_default();
-  // The reference is weak so that no worker thread destroys the responder.
-  asks_.node().run_script_as(responder_.access().login(), *responder_.access().caller(), std::move(job),
-                             [weak = responder_.weak_from_this(), number = pipeline_.block(),
-                              failure_prefix](const scripts::JobResult& result) {
-                               if (const auto responder = weak.lock())
-                                 responder->settle(number, 1, [&](std::string& out) {
-                                   add_job_result(out, result, failure_prefix, responder->protocol());
-                                 });
-                             });
+  job.command = responder_.command();
+  is_shareable_ = job.batch_user.has_value();
+  queue_.add(std::move(job), pipeline_.expect_change(), failure_prefix);
   return true;
 }
 

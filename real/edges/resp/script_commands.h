@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "real/edges/resp/pipeline.h"
+#include "real/edges/resp/script_queue.h"
 #include "real/edges/resp/transaction.h"
 #include "real/scripts/job.h"
 
@@ -20,6 +21,10 @@ class ScriptCommands {
   bool run(const Command& command, const CommandFacts& facts, TransactionCommands& transactions);
   /// Requires that nothing is pending.
   bool exec(TransactionQueue& queue, std::vector<machine::Condition> watched);
+  /// While it has scripts, a command may begin only if may_follow() says so.
+  ScriptQueue& queue() { return queue_; }
+  const ScriptQueue& queue() const { return queue_; }
+  bool may_follow(const Command& command) const;
 
  private:
   std::expected<scripts::Script, std::string> read_script(const Command& command, std::string_view name);
@@ -31,6 +36,9 @@ class ScriptCommands {
   Asks& asks_;
   Responder& responder_;
   Pipeline& pipeline_;
+  ScriptQueue queue_{asks_, responder_};
+  /// The queued jobs are plain scripts.
+  bool is_shareable_ = false;
 };
 
 }  // namespace pawl::real::resp

@@ -1,5 +1,5 @@
 #pragma once
-// Runs one script in a Lua state of its own.
+// Runs one script. Each thread keeps a Lua state, but a script sees nothing of earlier runs.
 
 #include <expected>
 #include <functional>

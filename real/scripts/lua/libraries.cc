@@ -65,9 +65,24 @@ int guarded_unpack(lua_State* state) {
   return call_original(state);
 }
 
+/// In KiB. The state's own count would include the garbage of earlier runs.
+lua_Number memory_of_run(lua_State* state) {
+  return static_cast<lua_Number>(context_of(state).budget.memory_bytes()) / 1024;
+}
+
+int private_gcinfo(lua_State* state) {
+  lua_pushnumber(state, std::floor(memory_of_run(state)));
+  return 1;
+}
+
 int guarded_collectgarbage(lua_State* state) {
   const std::string_view option = luaL_optstring(state, 1, "collect");
   if (option.starts_with("set")) fail(state, "scripts cannot tune the garbage collector");
+  if (option == "count") {
+    lua_pushnumber(state, memory_of_run(state));
+    return 1;
+  }
+  context_of(state).has_spoiled_state = true;
   return call_original(state);
 }
 
@@ -157,6 +172,8 @@ int guarded_encode(lua_State* state) {
   luaL_checkany(state, 1);
   std::size_t bytes = 0;
   measure_json(state, 0, bytes);
+  // The buffer never shrinks.
+  if (bytes > kKeptStateBytesMax / 16) context_of(state).has_spoiled_state = true;
   return call_original(state);
 }
 
@@ -221,6 +238,7 @@ void open_libraries(lua_State* state) {
                 {"coroutine", nullptr},
                 {"getfenv", nullptr},
                 {"setfenv", nullptr},
+                {"gcinfo", private_gcinfo},
                 {"pcall", guarded_pcall},
                 {"xpcall", guarded_xpcall},
                 {"unpack", guarded_unpack},

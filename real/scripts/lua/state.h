@@ -19,6 +19,8 @@ struct Context {
   std::optional<std::mt19937_64> random{};
   /// While set, allocations succeed even if the budget has stopped.
   bool allows_overdraft = false;
+  /// The run has left something in the state that KeptState cannot see, so no other run may use it.
+  bool has_spoiled_state = false;
 };
 
 inline Context& context_of(lua_State* state) {

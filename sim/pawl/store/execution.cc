@@ -24,10 +24,11 @@ bool Execution::commit() {
   const std::uint64_t timestamp = choices_.timestamp;
   if (timestamp == 0) return written_.empty();
   objects_.timestamp = std::max(objects_.timestamp, timestamp);
+  const std::uint64_t first = timestamp - later_revisions_;
   for (const KeyName& name : written_)
-    if (state_.keys.sealed_until(name) >= timestamp) return false;
+    if (state_.keys.sealed_until(name) >= first) return false;
   for (const KeySet& keys : touched_) {
-    if (state_.keys.last_timestamp(keys, {state_.serial() - 1}) >= timestamp) return false;
+    if (state_.keys.last_timestamp(keys, {state_.serial() - 1}) >= first) return false;
     state_.keys.seal(keys, timestamp);
   }
   return true;

@@ -7,7 +7,7 @@ namespace pawl::sim::model {
 
 /// What the cluster is free to choose. The model adopts these values and checks that they are allowed.
 struct ClusterChoices {
-  /// 0 if the request reported none.
+  /// Of its first revision; 0 if the request reported none.
   std::uint64_t timestamp = 0;
   /// When each group evaluated its part.
   std::map<GroupId, Moment> moments{};
@@ -83,7 +83,9 @@ class Execution {
   Outcome write(const store::CompactRequest& request);
   Outcome write(const store::DeleteSpaceRequest& request);
   Outcome write(const store::DeleteCounterRequest& request);
-  Outcome write(const store::Receipt& receipt) const;
+  Outcome write(const store::Receipt& receipt);
+  /// That of the current revision's writes to a named space.
+  std::uint64_t revision_in(const std::string& space);
   /// The space exists from now on, and is not deleted.
   void use_space(const std::string& space);
   /// Returns whether there was any.
@@ -110,6 +112,12 @@ class Execution {
   ClusterChoices choices_;
   std::vector<KeySet> touched_;
   std::vector<KeyName> written_;
+  /// How often a receipt has started a new revision. Each has advanced `choices_.timestamp`.
+  std::uint64_t later_revisions_ = 0;
+  /// Where the current revision begins in `written_`.
+  std::size_t revision_start_ = 0;
+  /// Of the named spaces that the current revision has written.
+  std::map<std::string, std::uint64_t> revisions_;
   std::vector<HolderChange> holder_changes_;
   std::int64_t last_number_ = 0;
   bool is_committed_ = false;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 
 #include "core/base/marks.h"
 #include "core/machine/store/operations.h"
@@ -127,7 +128,8 @@ Execution::Target Execution::target(const KeyName& name, bool returns_previous) 
           {.existed = before.has_value(),
            .revision = current.revision(name.first),
            .previous = returns_previous ? before : std::nullopt},
-          has_timestamp_revisions(name.first) && std::ranges::count(written_, name) > 0};
+          has_timestamp_revisions(name.first) &&
+              std::ranges::count(std::span(written_).subspan(revision_start_), name) > 0};
 }
 
 std::optional<Expiry> Execution::expiry(const KeyName& name, std::uint64_t ttl_ms,
@@ -155,8 +157,8 @@ Outcome Execution::put(Target& target, const std::optional<Bytes>& value) {
   if (target.is_sequence() || (!value && !target.before)) return store::result({reply});
 
   // A failed request reports no timestamp, but its later steps must not take this key for missing.
-  reply.revision = has_timestamp_revisions(space) ? std::max<std::uint64_t>(reply.timestamp, 1)
-                                                  : state_.keys.revision(space, {state_.serial() - 1}) + 1;
+  reply.revision =
+      has_timestamp_revisions(space) ? std::max<std::uint64_t>(reply.timestamp, 1) : revision_in(space);
   if (!has_timestamp_revisions(space)) touched_.push_back({space});
   use_space(space);
   KeyWrite added{.entry = {.key = key, .revision = reply.revision, .timestamp = reply.timestamp},
@@ -344,7 +346,18 @@ Outcome Execution::write(const store::DeleteCounterRequest& request) {
       {store::DeletedReply{delete_counters([&](const KeyName& it) { return it == prefix; })}});
 }
 
-Outcome Execution::write(const store::Receipt& receipt) const {
+std::uint64_t Execution::revision_in(const std::string& space) {
+  const std::uint64_t serial = later_revisions_ == 0 ? state_.serial() - 1 : state_.serial();
+  return revisions_.try_emplace(space, state_.keys.revision(space, {serial}) + 1).first->second;
+}
+
+Outcome Execution::write(const store::Receipt& receipt) {
+  if (receipt.next_revision) {
+    ++choices_.timestamp;
+    ++later_revisions_;
+    revision_start_ = written_.size();
+    revisions_.clear();
+  }
   return store::result({store::ReceiptReply{receipt.response, choices_.timestamp}});
 }
 

@@ -11,6 +11,7 @@
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
+#include "sim/pawl/model/replays.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
@@ -189,7 +190,15 @@ void SerialOrder::execute_in_group(const Executed& done) {
   expire_locks();
   const auto* release = std::get_if<machine::LockRelease>(&request.operation);
   if (release == nullptr || !release->is_over) writes_->count_end(request);
-  if (writes_->is_replay(request, actual)) return;
+  if (writes_->is_replay(request, actual)) {
+    const machine::Outcome marked =
+        model::replayed(request.operation, actual, state_.objects.back().sequences);
+    if (marked == actual) return;
+    return findings_->violated(oracle::kSerializable,
+                               fmt::format("the retry of {} got {}; the model's result is {}",
+                                           to_text(node::Ask(request)), to_text(actual), to_text(marked)),
+                               "mark of a retry");
+  }
   if (writes_->is_remembered(request))
     return findings_->violated(
         oracle::kSerializable,
@@ -210,7 +219,9 @@ void SerialOrder::execute_in_group(const Executed& done) {
     choices.first_token = step->first_token;
   add_numbers(request.operation, actual, choices);
   for_each_change(request.operation, actual, [&](const std::string& name, const auto& answer) {
-    choices.timestamp = std::max(choices.timestamp, timestamp_of(name, answer));
+    // A receipt is the first step, and the model derives later revisions from its timestamp.
+    if (choices.timestamp == 0 || store::receipt_of(request.operation) == nullptr)
+      choices.timestamp = std::max(choices.timestamp, timestamp_of(name, answer));
   });
   model::Execution execution(state_, std::move(choices));
   const bool has_lost_guard = has_ended(request.guard);

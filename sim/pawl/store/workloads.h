@@ -36,6 +36,8 @@ struct SimulatedScript {
 /// A body that draws its steps for each run.
 SimulatedScript::Body each_of(std::function<std::vector<machine::Step>()> steps);
 void run_script(PawlSession& me, const SimulatedScript& script);
+/// Runs a pipeline of scripts in batches, and checks that the result is that of running them one by one.
+void run_pipelined_scripts(PawlSession& me, StoreGenerator& draw);
 
 void key_writer_script(PawlSession& me);
 void key_reader_script(PawlSession& me);

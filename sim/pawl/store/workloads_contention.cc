@@ -172,30 +172,33 @@ void check_sum(PawlSession& me, const std::vector<machine::StepAnswer>& balances
 /// Scripts that wait for one name: each takes a number, some also transfer, and some fail half-way through.
 void run_waiting_scripts(PawlSession& me, StoreGenerator& draw) {
   SimulatedPort port(me);
-  const auto read = [&](machine::Query query) { return port.submit(std::move(query)); };
-  const auto script_of = [&](const Steps& steps, bool fails) -> transactions::BatchedScript {
-    return [&me, &read, steps, fails](transactions::Optimistic& work) -> transactions::Draft {
+  const auto script_of = [&me](const Steps& steps, bool fails) {
+    return [&me, steps, fails](transactions::Optimistic& work,
+                               transactions::Backend& backend) -> transactions::Draft {
       if (!me.goes_on()) return {std::unexpected(Error{ErrorCode::ShuttingDown, "the run is over"})};
+      const auto read = [&](machine::Query query) { return backend.submit(std::move(query)); };
       std::string number;
       for (const machine::Step& step : std::span(steps).first(steps.size() - (fails ? 1 : 0))) {
         const auto answer = work.run(step, wall_of(me), read);
-        if (!answer) return {std::unexpected(answer.error()), work.state().work};
+        if (!answer) return {std::unexpected(answer.error())};
         if (const auto* reserved = std::get_if<machine::Reserved>(&*answer))
           number = std::to_string(reserved->first);
       }
-      if (fails) return {std::unexpected(Error{ErrorCode::ScriptFailed, "it fails"}), work.state().work};
-      return {.reply = number, .transaction = work.state().work, .has_several_reads = true};
+      if (fails) return {std::unexpected(Error{ErrorCode::ScriptFailed, "it fails"})};
+      return {.reply = number, .has_several_reads = true};
     };
   };
   std::vector<transactions::BatchedScript> scripts;
   for (std::uint64_t count = 2 + draw.below("contention.batch", 3); count > 0; --count) {
     Steps steps = draw.chance("contention.batch_transfers", 50) ? transfer(draw) : Steps{};
     steps.insert(steps.begin(), machine::SequenceReserve{"{p}tickets", 1, machine::OnMissing::Create});
-    scripts.push_back(script_of(steps, draw.chance("contention.batch_fails", 20)));
+    scripts.push_back(
+        {script_of(steps, draw.chance("contention.batch_fails", 20)), {"{p}tickets", "{p}hot"}});
   }
   std::set<std::string> numbers;
   for (const auto& result :
-       transactions::run_batch({.run = {}, .began = wall_of(me), .id = port.fresh_id()}, scripts, port))
+       transactions::run_batch({.run = {}, .began = wall_of(me), .id = port.fresh_id()}, scripts,
+                               {port.group_count(), me.run().options.raft.members.level}, port))
     if (result && !numbers.insert(result->reply).second) me.blame("two scripts of a batch got one number");
 }
 
@@ -384,7 +387,7 @@ void contender_script(PawlSession& me) {
   const Duration thinking{turn_length(me).ns / (is_slow ? 2 : 50)};
   for (std::uint64_t id = std::uint64_t{me.number()} << 32U; me.goes_on();) {
     me.think();
-    switch (draw.below("contention.action", 10)) {
+    switch (draw.below("contention.action", 12)) {
       case 1: std::ignore = run_interactively(me, audit, thinking, std::nullopt); break;
       case 2:
       case 3:
@@ -392,6 +395,8 @@ void contender_script(PawlSession& me) {
         break;
       case 4: book_twice(me, thinking); break;
       case 5: run_waiting_scripts(me, draw); break;
+      case 10:
+      case 11: run_pipelined_scripts(me, draw); break;
       default: {
         const Steps steps = transfer(draw);
         if (draw.chance("contention.script", 40))

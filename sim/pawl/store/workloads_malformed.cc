@@ -126,7 +126,10 @@ std::vector<machine::Transaction> malformed_transactions() {
   const machine::StoreOperation ephemeral =
       store::operation({store::GetKeyRequest{.key = "k", .ephemeral = true}});
   const machine::StoreOperation receipt = store::operation({store::Receipt{.key = "k"}});
+  const machine::StoreOperation next = store::operation({store::Receipt{.key = "k", .next_revision = true}});
   std::vector<machine::Transaction> all{
+      {{}, {next}},
+      {{}, {get, next}},
       {{}, {get, ephemeral}},
       {{}, {receipt}, std::vector<machine::Step>{get}},
       {{store::condition({.key = "k", .target = store::Target::UnchangedSince, .ephemeral = true})},
