@@ -15,7 +15,7 @@ void AuditedWatchHub::add(client::WatchId id, const client::WatchSpec& spec, Ins
   if (all > options_.lanes_max)
     excess_.insert(id);
   else
-    watchers_.emplace(id, Watcher{lanes});
+    watchers_.emplace(id, Watcher{lanes, spec.shared_stream});
   hub_.add(id, spec, now);
 }
 
@@ -25,7 +25,10 @@ void AuditedWatchHub::remove(client::WatchId id) {
 }
 
 void AuditedWatchHub::acknowledge(client::WatchId id) {
-  if (const auto found = watchers_.find(id); found != watchers_.end()) found->second.unread_events.reset();
+  if (const auto found = watchers_.find(id); found != watchers_.end() && found->second.unread_events) {
+    found->second.unread_events.reset();
+    if (found->second.stream != client::WatchId{}) reading_.insert(found->second.stream);
+  }
   hub_.acknowledge(id);
 }
 
@@ -42,6 +45,7 @@ void AuditedWatchHub::polled(client::PollId id, const machine::Outcome& outcome,
 }
 
 client::WatchOutput AuditedWatchHub::take(Instant now) {
+  for (const client::WatchId stream : std::exchange(reading_, {})) read_at_[stream] = now;
   for (const auto& [id, sent_at] : polls_)
     has_had_trouble_ = has_had_trouble_ || now - sent_at >= options_.unavailable_timeout;
   client::WatchOutput output = hub_.take(now);
@@ -66,8 +70,11 @@ void AuditedWatchHub::check(const client::WatchBatch& batch, Instant now) {
   if (found == watchers_.end()) return report_("a watch that has ended or was one too many gets a batch");
   Watcher& watcher = found->second;
   if (watcher.unread_events) report_("a watch gets a batch before it has read the previous one");
-  if (!watcher.sent_at && !batch.events.empty()) report_("the first batch of a watch has events");
-  watcher = {.lanes = watcher.lanes, .sent_at = now, .unread_events = batch.events.size()};
+  if (!watcher.sent_at && !batch.lists.empty()) report_("the first batch of a watch has events");
+  watcher = {.lanes = watcher.lanes,
+             .stream = watcher.stream,
+             .sent_at = now,
+             .unread_events = batch.events().size()};
 }
 
 void AuditedWatchHub::check(const client::WatchEnd& end, Instant now) {
@@ -78,8 +85,9 @@ void AuditedWatchHub::check(const client::WatchEnd& end, Instant now) {
   const auto found = watchers_.extract(end.watcher);
   if (!found) return report_("a watch ends twice");
   const Watcher& watcher = found.mapped();
-  const bool is_unread = watcher.unread_events && watcher.sent_at &&
-                         now - *watcher.sent_at >= std::min(options_.unread_timeout, kUnreadTimeoutWhenFull);
+  const bool is_unread =
+      watcher.unread_events && watcher.sent_at &&
+      unread_time(watcher, now) >= std::min(options_.unread_timeout, kUnreadTimeoutWhenFull);
   PAWL_SOMETIMES("client.watch-ends-unread", is_unread);
   if (watcher.unread_events && !is_unread) report_("a watch ends before it has read its last batch");
   const bool has_cause = code == ErrorCode::Overloaded ? is_unread
@@ -87,6 +95,11 @@ void AuditedWatchHub::check(const client::WatchEnd& end, Instant now) {
                              ? has_had_trouble_ && now - began_ >= options_.unavailable_timeout
                              : errors_.contains(code) && certainty(code) != Certainty::MayHaveHappened;
   if (!has_cause) report_("a watch ends without a cause: " + end.error.detail);
+}
+
+Duration AuditedWatchHub::unread_time(const Watcher& watcher, Instant now) const {
+  const auto stream = read_at_.find(watcher.stream);
+  return now - std::max(*watcher.sent_at, stream == read_at_.end() ? Instant{} : stream->second);
 }
 
 /// The hub looks at its watchers once in each progress interval, so it may be that much late.
@@ -97,8 +110,9 @@ void AuditedWatchHub::check_state(Instant now) const {
   for (const auto& [id, watcher] : watchers_) {
     if (!watcher.sent_at) continue;
     const Duration idle = now - *watcher.sent_at;
-    unread_events += watcher.unread_events.value_or(0);
-    if (watcher.unread_events && idle > options_.unread_timeout + interval)
+    // Watchers may share their events.
+    unread_events = std::max(unread_events, watcher.unread_events.value_or(0));
+    if (watcher.unread_events && unread_time(watcher, now) > options_.unread_timeout + interval)
       report_("a watch that nobody reads does not end");
     if (!watcher.unread_events && (watcher.wants_progress || idle > interval * 2))
       report_("an idle watch gets no report of progress");

@@ -19,8 +19,13 @@ namespace pawl::sim {
 class AuditedWatchHub {
  public:
   using Report = std::function<void(const std::string&)>;
-  AuditedWatchHub(std::uint64_t groups, const client::WatchOptions& options, Instant now, Report report)
-      : hub_(groups, options), groups_(groups), options_(options), began_(now), report_(std::move(report)) {}
+  AuditedWatchHub(const client::CursorFormat& cluster, const client::WatchOptions& options, Instant now,
+                  Report report)
+      : hub_(cluster, options),
+        groups_(cluster.groups),
+        options_(options),
+        began_(now),
+        report_(std::move(report)) {}
 
   /// `spec` is valid.
   void add(client::WatchId id, const client::WatchSpec& spec, Instant now);
@@ -35,6 +40,7 @@ class AuditedWatchHub {
  private:
   struct Watcher {
     std::uint64_t lanes = 0;
+    client::WatchId stream{};
     /// Of its latest batch; none before the first.
     std::optional<Instant> sent_at{};
     /// Of the batch that it has not acknowledged.
@@ -43,6 +49,8 @@ class AuditedWatchHub {
   };
   void check(const client::WatchBatch& batch, Instant now);
   void check(const client::WatchEnd& end, Instant now);
+  /// For how long neither it nor its stream has read.
+  Duration unread_time(const Watcher& watcher, Instant now) const;
   void check_state(Instant now) const;
 
   client::WatchHub hub_;
@@ -55,6 +63,9 @@ class AuditedWatchHub {
   std::set<client::WatchId> excess_;
   /// When each poll that has no outcome yet was sent.
   std::map<client::PollId, Instant> polls_;
+  /// The streams that have acknowledged a batch since the last take(), and when each did so before.
+  std::set<client::WatchId> reading_;
+  std::map<client::WatchId, Instant> read_at_;
   /// What polls have failed with.
   std::set<ErrorCode> errors_;
   /// A poll has failed, or has taken as long as a group may be unavailable.
