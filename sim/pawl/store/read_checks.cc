@@ -238,6 +238,13 @@ std::string check_events(const model::ClusterState& state, const EventRange& ran
       store::Event event{.deleted = write.is_deletion(), .entry = write.entry, .ordinal = position.ordinal};
       if (range.with_previous && at > 0 && !log.writes[at - 1].is_deletion())
         event.previous = log.writes[at - 1].entry;
+      // A replica that has loaded the change no longer knows that it was an expiry.
+      const auto given = std::ranges::find(events, position, [](const store::Event& it) {
+        return store::Position{it.entry->revision, it.ordinal};
+      });
+      const bool may_be_expiry = write.is_deletion() && at > 0 && log.writes[at - 1].expiry.at.ns != 0;
+      event.expired = may_be_expiry && given != events.end() && given->expired;
+      PAWL_SOMETIMES("client.event-reports-an-expiry", event.expired);
       if (!write.ordinal) return "the position is past a committed change that the group has not applied yet";
       if (!by_position.emplace(position, std::move(event)).second) return "two changes share a position";
     }
