@@ -1,6 +1,6 @@
 #pragma once
 // How names are shared out among groups: each name has a slot (core/machine/slot.h), and each group a range
-// of slots. How many groups there are is settled when a cluster is born, so a name never changes its group.
+// of slots. A cluster keeps its number of groups; only a restore or recovery into a new one changes it.
 
 #include <cstdint>
 

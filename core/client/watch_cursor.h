@@ -2,11 +2,16 @@
 // The cursor of a watch: one position per watched group, as text that is safe in URLs and headers.
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "core/base/error.h"
+#include "core/base/feature_level.h"
+#include "core/client/watch_selection.h"
 
 namespace pawl::client {
 
@@ -23,5 +28,24 @@ std::string encode_cursor(std::uint64_t scope, std::span<const EventPosition> po
 /// Nothing unless encode_cursor() made `text` from this scope and `count` positions.
 std::optional<std::vector<EventPosition>> decode_cursor(std::uint64_t scope, std::size_t count,
                                                         std::string_view text);
+
+/// Writes and reads the cursors of one cluster. From feature level 5 on they name it; until then a node of an
+/// earlier release may have to read them. Both forms are always read.
+struct CursorFormat {
+  std::uint64_t groups = 1;
+  /// A hash of the cluster's name.
+  std::uint64_t cluster = 0;
+  FeatureLevel level = kBaseLevel;
+
+  /// Compute it once for a watch, and pass it to write().
+  struct Scope {
+    std::uint64_t with_groups = 0;
+    std::uint64_t alone = 0;
+  };
+  Scope scope_of(const WatchSpec& spec) const { return {cursor_scope(spec, groups), cursor_scope(spec, 0)}; }
+  std::string write(const Scope& scope, std::span<const EventPosition> positions) const;
+  /// One position for each watched group. The error is Compacted if the cursor is another cluster's.
+  std::expected<std::vector<EventPosition>, Error> read(const WatchSpec& spec, std::string_view text) const;
+};
 
 }  // namespace pawl::client

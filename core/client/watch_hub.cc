@@ -6,7 +6,6 @@
 
 #include "core/base/check.h"
 #include "core/base/tunable.h"
-#include "core/client/watch_requests.h"
 
 namespace pawl::client {
 namespace {
@@ -18,65 +17,21 @@ const tunable::Limit kCatchUpPollsMax({"limit.catch-up-polls", 8, 1, 2});
 /// What a watcher may buffer even when the node's budget is used up.
 const tunable::Limit kSmallBatchBytes({"limit.small-watch-batch-bytes", 8U << 10U, 0, 600});
 constexpr Duration kSweepInterval = seconds(1);
-
-EventPosition position_of(const store::Event& event) { return {event.entry->revision, event.ordinal}; }
-
-std::uint64_t event_bytes(const store::Event& event, bool with_previous) {
-  const auto bytes_of = [](const store::KeyValue& entry) -> std::uint64_t {
-    constexpr std::uint64_t kOverhead = 256;
-    return kOverhead + entry.key.size() + entry.value.view().size() +
-           (entry.session ? entry.session->lock.size() : 0);
-  };
-  return bytes_of(*event.entry) + (with_previous && event.previous ? bytes_of(*event.previous) : 0);
-}
+/// Stalled watchers must not keep the budget from the others for long.
+constexpr Duration kUnreadTimeoutWhenFull = seconds(2);
 
 EventSource source_of(const store::ReadEventsRequest& poll) { return client::source_of(poll, {poll.group}); }
 
-/// A loss concerns every key.
-bool is_selected(const WatchSpec& spec, const store::Event& event) {
-  return event.lost || selects(spec, event.entry->key);
-}
+std::uint64_t bytes_of(const EventListPtr& list) { return list ? list->bytes : 0; }
 
-bool is_transient(ErrorCode code) {
-  return code == ErrorCode::NotLeader || code == ErrorCode::Overloaded ||
-         certainty(code) == Certainty::MayHaveHappened;
-}
-
-Error group_unavailable(GroupId group) {
-  return {ErrorCode::NotLeader, "this node cannot read group " + std::to_string(group.value) +
-                                    "; resume the watch from its last cursor on another node"};
+std::vector<const store::Event*> addresses_of(const auto& events) {
+  std::vector<const store::Event*> all;
+  all.reserve(events.size());
+  for (const store::Event& event : events) all.push_back(&event);
+  return all;
 }
 
 }  // namespace
-
-struct WatchHub::Page {
-  std::span<const store::Event> events;
-  EventPosition end;
-  std::optional<std::uint32_t> moved_from{};
-
-  /// Leaves an incomplete last revision to the next page, unless the page holds nothing else.
-  static std::expected<Page, Error> read(const Poll& poll, const machine::Outcome& outcome) {
-    if (!outcome) return std::unexpected(outcome.error());
-    if (const auto* scan = store::reply_as<store::ScanKeysReply>(*outcome))
-      return Page{{}, {scan->revision + 1, 0}};
-    const auto* reply = store::reply_as<store::ReadEventsReply>(*outcome);
-    const auto has_entry = [](const store::Event& event) { return event.entry.has_value(); };
-    if (reply == nullptr || reply->revision == 0 || !std::ranges::all_of(reply->events, has_entry))
-      return std::unexpected(group_unavailable({poll.request.group}));
-    const EventPosition start{poll.request.revision, poll.request.ordinal};
-    Page page{reply->events, std::max(start, EventPosition{reply->revision, reply->ordinal}),
-              reply->moved_from};
-    if (reply->more && page.end.revision > start.revision) {
-      page.end.ordinal = 0;
-      page.events = {page.events.begin(), std::ranges::lower_bound(page.events, page.end, {}, position_of)};
-    }
-    return page;
-  }
-};
-
-EventPosition WatchHub::Lane::reached() const {
-  return is_attached ? std::max(position, feed->position) : position;
-}
 
 std::expected<WatchHub::Watcher, Error> WatchHub::make_watcher(WatchId id, WatchSpec spec) const {
   const auto invalid = [](const char* why) {
@@ -85,7 +40,8 @@ std::expected<WatchHub::Watcher, Error> WatchHub::make_watcher(WatchId id, Watch
   if (!spec.key.empty() && !(spec.prefix.empty() && spec.start.empty() && spec.end.empty()))
     return invalid("a watch takes either a key, or a prefix, start and end");
   if (spec.key.size() > store::kKeySizeMax) return invalid("the key is longer than 4096 bytes");
-  const std::vector<GroupId> groups = watched_groups(spec, groups_);
+  const std::vector<GroupId> groups = watched_groups(spec, cursors_.groups);
+  PAWL_CHECK(!spec.whole_revisions || (groups.size() == 1 && !spec.ephemeral));
   const machine::Query query = store::operation({read_selected(spec, groups.front(), {})});
   if (const auto valid = machine::validate(query); !valid) return std::unexpected(valid.error());
   if (lane_count_ + groups.size() > options_.lanes_max)
@@ -93,10 +49,10 @@ std::expected<WatchHub::Watcher, Error> WatchHub::make_watcher(WatchId id, Watch
 
   Watcher watcher;
   watcher.id = id;
-  watcher.scope = cursor_scope(spec, groups_);
+  watcher.scope = cursors_.scope_of(spec);
   const auto starts = spec.cursor.empty() ? std::vector(groups.size(), EventPosition{spec.from_revision, 0})
-                                          : decode_cursor(watcher.scope, groups.size(), spec.cursor);
-  if (!starts) return invalid("the cursor is malformed, or belongs to a watch on other keys");
+                                          : cursors_.read(spec, spec.cursor);
+  if (!starts) return std::unexpected(starts.error());
   for (std::size_t i = 0; i < groups.size(); ++i)
     watcher.lanes.push_back({.group = groups[i], .position = (*starts)[i]});
   watcher.unconfirmed = groups.size();
@@ -135,23 +91,27 @@ WatchHub::Watcher* WatchHub::find(WatchId id) {
 }
 
 void WatchHub::remove(WatchId id) {
-  const Watcher* watcher = find(id);
+  Watcher* watcher = find(id);
   if (watcher == nullptr) return;
+  watcher->release_all(memory_);
   for (const Lane& lane : watcher->lanes) {
+    lane.feed->backlog.remove(id);
     lane.feed->index.remove(id, watcher->spec);
     lane.feed->watchers.erase(id);
     lane.feed->stale_readers -= watcher->spec.may_read_stale ? 1 : 0;
     if (lane.feed->watchers.empty()) feeds_.erase(source_of(watcher->spec, lane.group));
   }
   lane_count_ -= watcher->lanes.size();
-  held_bytes_ -= watcher->buffer_bytes + watcher->sealed_bytes + watcher->sent_bytes.value_or(0);
+  unfinished_.erase(id);
   watchers_.erase(id);
 }
 
 void WatchHub::acknowledge(WatchId id) {
   Watcher* watcher = find(id);
   if (watcher == nullptr) return;
-  held_bytes_ -= std::exchange(watcher->sent_bytes, std::nullopt).value_or(0);
+  if (watcher->sent && watcher->spec.shared_stream != WatchId{})
+    reading_streams_.push_back(watcher->spec.shared_stream);
+  watcher->acknowledge(memory_);
   changed_.insert(id);
 }
 
@@ -206,9 +166,16 @@ void WatchHub::polled(PollId id, const machine::Outcome& outcome, Instant now) {
   auto entry = polls_.extract(id);
   if (entry.empty()) return;
   Poll& poll = entry.mapped();
-  if (poll.kind == Poll::Kind::CatchUp) --catch_up_polls_;
+  if (poll.kind == Poll::Kind::CatchUp) {
+    --catch_up_polls_;
+    const auto feed = feeds_.find(source_of(poll.request));
+    if (feed != feeds_.end() && feed->second.backlog_poll == id) {
+      feed->second.backlog_poll = {};
+      catch_up_queue_.push_back(feed->first);
+    }
+  }
   if (!is_wanted(id, poll)) return;
-  const auto page = Page::read(poll, outcome);
+  const auto page = Page::read(poll.request, outcome);
   if (poll.kind == Poll::Kind::Feed) return feed_polled(poll, page, now);
   Watcher& watcher = watchers_.at(poll.watcher);
   if (page) return watcher_polled(watcher, poll, *page);
@@ -223,17 +190,16 @@ void WatchHub::feed_polled(const Poll& poll, const std::expected<Page, Error>& p
   const EventSource key = source_of(poll.request);
   Feed& feed = feeds_.at(key);
   changed_.merge(std::exchange(blocked_, {}));
+  changed_.insert(unfinished_.begin(), unfinished_.end());
   if (page && feed.position.revision == 0) {
-    feed.position = feed.tail_start = page->end;
+    feed.restart(page->end);
     changed_.insert(feed.watchers.begin(), feed.watchers.end());
   } else if (page && !page->moved_from) {
     fan_out(key.group, feed, *page);
   } else if (page || page.error().code == ErrorCode::Compacted) {
     // Each watcher finds out for itself whether it must wait for another lane, or has lost events.
     for (const WatchId id : feed.watchers) detach(watchers_.at(id), watchers_.at(id).lane(key.group));
-    feed.position = feed.tail_start = page ? page->end : EventPosition{};
-    feed.tail.clear();
-    feed.tail_bytes = 0;
+    feed.restart(page ? page->end : EventPosition{});
   } else {
     if (!is_transient(page.error().code))
       for (const WatchId id : feed.watchers) fail(watchers_.at(id), page.error());
@@ -245,92 +211,91 @@ void WatchHub::feed_polled(const Poll& poll, const std::expected<Page, Error>& p
   poll_feed(key, feed, now);
 }
 
-void WatchHub::fan_out(GroupId group, Feed& feed, const Page& page) {
-  std::map<WatchId, Matches> matches;
-  for (const store::Event& event : page.events) {
-    for (const WatchId id : event.lost ? std::vector(feed.watchers.begin(), feed.watchers.end())
-                                       : feed.index.candidates(event.entry->key)) {
+std::map<WatchId, EventListPtr> WatchHub::match(GroupId group, const Page& page, const WatchIndex& index,
+                                                const std::set<WatchId>& all, bool is_attached) {
+  std::map<WatchId, PageLists::Matches> matches;
+  for (std::uint32_t at = 0; at < page.events.size(); ++at) {
+    const store::Event& event = page.events[at];
+    for (const WatchId id :
+         event.lost ? std::vector(all.begin(), all.end()) : index.candidates(event.entry->key)) {
       Watcher& watcher = watchers_.at(id);
       const Lane& lane = watcher.lane(group);
-      if (lane.is_attached && position_of(event) >= lane.position && is_selected(watcher.spec, event))
-        matches[id].push_back(&event);
+      if (lane.is_attached == is_attached && position_of(event) >= lane.position &&
+          is_selected(watcher.spec, event))
+        matches[id].push_back(at);
     }
-    feed.tail.push_back(event);
-    feed.tail_bytes += event_bytes(event, true);
   }
-  for (const auto& [id, events] : matches) {
+  PageLists shared(addresses_of(page.events), last_list_id_);
+  std::map<WatchId, EventListPtr> lists;
+  for (const auto& [id, own] : matches)
+    lists.emplace_hint(lists.end(), id, shared.list_of(own, watchers_.at(id).spec.with_previous));
+  return lists;
+}
+
+void WatchHub::fan_out(GroupId group, Feed& feed, const Page& page) {
+  for (auto& [id, list] : match(group, page, feed.index, feed.watchers, true)) {
     Watcher& watcher = watchers_.at(id);
-    if (has_room(watcher, events)) {
-      buffer(watcher, events);
+    changed_.insert(id);
+    if (has_room(watcher, list->bytes)) {
+      watcher.add(std::move(list), memory_);
     } else {
       detach(watcher, watcher.lane(group));
     }
   }
-  feed.position = page.end;
-  while (feed.tail_bytes > options_.tail_bytes) {
-    feed.tail_bytes -= event_bytes(feed.tail.front(), true);
-    feed.tail_start = position_of(feed.tail.front());
-    ++feed.tail_start.ordinal;
-    feed.tail.pop_front();
-  }
+  feed.advance(page.events, page.end, options_.tail_bytes);
 }
 
 void WatchHub::watcher_polled(Watcher& watcher, const Poll& poll, const Page& page) {
-  Lane& lane = watcher.lane({poll.request.group});
+  if (poll.kind == Poll::Kind::CatchUp) return backlog_polled(watcher, poll, page);
   changed_.insert(watcher.id);
   if (poll.kind == Poll::Kind::Start) {
     for (Lane& it : watcher.lanes) it.position = page.end;
     watcher.unconfirmed = 0;
-    return seal(watcher);
+    return watcher.seal(cursors_);
   }
-  if (poll.kind == Poll::Kind::Confirm) {
-    if (lane.position.revision == 0) lane.position = page.end;
-    if (--watcher.unconfirmed == 0) seal(watcher);
-    return;
+  Lane& lane = watcher.lane({poll.request.group});
+  if (lane.position.revision == 0) lane.position = page.end;
+  if (--watcher.unconfirmed == 0) watcher.seal(cursors_);
+}
+
+/// The budget had room for the reader when the poll began. The others stay behind if it has none now.
+void WatchHub::backlog_polled(Watcher& reader, const Poll& poll, const Page& page) {
+  const GroupId group{poll.request.group};
+  Backlog& backlog = reader.lane(group).feed->backlog;
+  std::vector<WatchId> served = backlog.served_by(poll.request, page.end);
+  served.insert(served.begin(), reader.id);
+  WatchIndex index;
+  if (!page.events.empty())
+    for (const WatchId id : served) index.add(id, watchers_.at(id).spec);
+  auto lists = match(group, page, index, {served.begin(), served.end()}, false);
+  for (const WatchId id : served) {
+    Watcher& watcher = watchers_.at(id);
+    EventListPtr& list = lists[id];
+    if (id != reader.id && is_full() && !has_room(watcher, bytes_of(list))) continue;
+    backlog.remove(id);
+    advance(watcher, watcher.lane(group), std::move(list), page);
   }
+}
+
+void WatchHub::advance(Watcher& watcher, Lane& lane, EventListPtr list, const Page& page) {
+  changed_.insert(watcher.id);
   watcher.is_catching_up = false;
   lane.follows = page.moved_from;
   if (watcher.is_blocked(lane)) return watcher.behind.push_back(lane.group);
   lane.follows.reset();
-  Matches events;
-  for (const store::Event& event : page.events) events.push_back(&event);
-  if (!watcher.buffer.empty() && !has_room(watcher, events)) seal(watcher);
-  buffer(watcher, events);
+  if (watcher.has_deliverable_events() && !has_room(watcher, bytes_of(list))) watcher.seal(cursors_);
+  watcher.add(std::move(list), memory_);
   lane.position = page.end;
   if (!try_attach(watcher, lane)) watcher.behind.push_back(lane.group);
 }
 
-bool WatchHub::has_room(const Watcher& watcher, const Matches& events) const {
-  if (events.empty()) return true;
-  std::uint64_t bytes = watcher.buffer_bytes;
-  for (const store::Event* event : events) bytes += event_bytes(*event, watcher.spec.with_previous);
-  if (held_bytes_ >= options_.total_bytes && kSmallBatchBytes.is_exceeded_by(bytes)) return false;
-  return bytes <= options_.buffer_bytes || (watcher.buffer.empty() && !watcher.sent_bytes);
-}
-
-void WatchHub::buffer(Watcher& watcher, const Matches& events) {
-  for (const store::Event* event : events) {
-    watcher.buffer.push_back(*event);
-    if (!watcher.spec.with_previous) watcher.buffer.back().previous.reset();
-    const std::uint64_t bytes = event_bytes(*event, watcher.spec.with_previous);
-    watcher.buffer_bytes += bytes;
-    held_bytes_ += bytes;
-  }
-  changed_.insert(watcher.id);
-}
-
-/// Turns the buffer into the next batch.
-void WatchHub::seal(Watcher& watcher) {
-  PAWL_CHECK(!watcher.sealed);
-  std::vector<EventPosition> positions;
-  positions.reserve(watcher.lanes.size());
-  for (const Lane& lane : watcher.lanes) positions.push_back(lane.reached());
-  watcher.sealed = WatchBatch{.watcher = watcher.id,
-                              .events = std::exchange(watcher.buffer, {}),
-                              .cursor = encode_cursor(watcher.scope, positions),
-                              .complete_revision = std::ranges::min(positions).revision - 1};
-  watcher.sealed_bytes = std::exchange(watcher.buffer_bytes, 0);
-  watcher.wants_progress = false;
+bool WatchHub::has_room(const Watcher& watcher, std::uint64_t bytes) {
+  if (bytes == 0) return true;
+  if (watcher.is_inside_revision())
+    return !is_full() || memory_.begin_overdraft(watcher.stream(), watcher.id);
+  bytes += watcher.buffer_bytes;
+  if (is_full() && kSmallBatchBytes.is_exceeded_by(bytes)) return false;
+  return bytes <= options_.buffer_bytes || (watcher.buffer.empty() && !watcher.sent);
 }
 
 void WatchHub::detach(Watcher& watcher, Lane& lane) {
@@ -344,11 +309,19 @@ void WatchHub::detach(Watcher& watcher, Lane& lane) {
 bool WatchHub::try_attach(Watcher& watcher, Lane& lane) {
   const Feed& feed = *lane.feed;
   if (feed.position.revision == 0 || lane.position < feed.tail_start) return false;
-  Matches events;
-  for (const store::Event& event : feed.tail)
-    if (position_of(event) >= lane.position && is_selected(watcher.spec, event)) events.push_back(&event);
-  if (!has_room(watcher, events)) return false;
-  buffer(watcher, events);
+  PageLists tail(addresses_of(feed.tail), last_list_id_);
+  PageLists::Matches complete = watcher.select(lane, tail);
+  // The feed may be in the middle of a revision.
+  const auto is_complete = [&](std::uint32_t at) {
+    return feed.tail[at].entry->revision < feed.position.revision;
+  };
+  const PageLists::Matches rest(std::ranges::partition_point(complete, is_complete), complete.end());
+  complete.resize(complete.size() - rest.size());
+  const EventListPtr first = tail.list_of(complete, watcher.spec.with_previous);
+  const EventListPtr second = tail.list_of(rest, watcher.spec.with_previous);
+  if (!has_room(watcher, bytes_of(first) + bytes_of(second))) return false;
+  watcher.add(first, memory_);
+  watcher.add(second, memory_);
   lane.is_attached = true;
   lane.follows.reset();
   return true;
@@ -364,7 +337,8 @@ void WatchHub::catch_up(Watcher& watcher) {
       watcher.behind.push_back(lane.group);
     } else if (!try_attach(watcher, lane)) {
       watcher.is_catching_up = true;
-      catch_up_queue_.emplace_back(watcher.id, lane.group);
+      if (lane.feed->backlog.empty()) catch_up_queue_.push_back(source_of(watcher.spec, lane.group));
+      lane.feed->backlog.add(watcher.id, watcher.spec, lane.position);
     } else if (blocked_.erase(watcher.id) != 0) {
       // An earlier lane may have been waiting for this one.
       left = watcher.behind.size() + 1;
@@ -373,28 +347,48 @@ void WatchHub::catch_up(Watcher& watcher) {
 }
 
 void WatchHub::serve(Watcher& watcher, Instant now) {
-  if (watcher.sent_bytes) return;
+  if (watcher.sent) return;
   if (watcher.error) {
     output_.ends.push_back({watcher.id, *watcher.error});
     return remove(watcher.id);
   }
   if (watcher.unconfirmed > 0) return;
   catch_up(watcher);
-  if (!watcher.sealed && (!watcher.buffer.empty() || watcher.wants_progress)) seal(watcher);
+  if (!watcher.sealed && (watcher.has_deliverable_events() || watcher.wants_progress)) watcher.seal(cursors_);
+  if (watcher.is_inside_revision())
+    unfinished_.insert(watcher.id);
+  else
+    unfinished_.erase(watcher.id);
   if (!watcher.sealed) return;
-  output_.batches.push_back(*std::exchange(watcher.sealed, std::nullopt));
-  watcher.sent_bytes = std::exchange(watcher.sealed_bytes, 0);
+  watcher.sent = watcher.sealed->lists;
   watcher.sent_at = now;
+  output_.batches.push_back(*std::exchange(watcher.sealed, std::nullopt));
+}
+
+void WatchHub::read_for(Watcher& reader, GroupId group, Instant now) {
+  const Lane& lane = reader.lane(group);
+  lane.feed->backlog.remove(reader.id);
+  store::ReadEventsRequest request = read_selected(reader.spec, group, lane.position);
+  lane.feed->backlog.widen(request);
+  start_poll({Poll::Kind::CatchUp, reader.id, std::move(request), now});
+  lane.feed->backlog_poll = last_poll_;
 }
 
 void WatchHub::start_catch_ups(Instant now) {
+  // Those inside a revision come first, because their memory is of no use until they have the rest.
+  for (const WatchId id : unfinished_) {
+    Watcher& watcher = watchers_.at(id);
+    const Lane& lane = watcher.lanes.front();
+    if (kCatchUpPollsMax.is_reached_by(catch_up_polls_)) return;
+    if (lane.feed->backlog_poll == PollId{} && lane.feed->backlog.contains(id) && has_room(watcher, 1))
+      read_for(watcher, lane.group, now);
+  }
   while (!catch_up_queue_.empty() && !kCatchUpPollsMax.is_reached_by(catch_up_polls_) &&
-         held_bytes_ + catch_up_polls_ * kCatchUpBytes < options_.total_bytes) {
-    const auto [id, group] = catch_up_queue_.front();
+         memory_.bytes() + catch_up_polls_ * kCatchUpBytes < options_.total_bytes) {
+    const auto feed = feeds_.find(catch_up_queue_.front());
     catch_up_queue_.pop_front();
-    if (Watcher* watcher = find(id))
-      start_poll(
-          {Poll::Kind::CatchUp, id, read_selected(watcher->spec, group, watcher->lane(group).position), now});
+    if (feed != feeds_.end() && feed->second.backlog_poll == PollId{} && !feed->second.backlog.empty())
+      read_for(watchers_.at(feed->second.backlog.next_reader()), feed->first.group, now);
   }
 }
 
@@ -409,23 +403,33 @@ void WatchHub::sweep(Instant now) {
       if (Watcher& it = watchers_.at(id); !it.spec.may_read_stale || !has_replica)
         fail(it, group_unavailable(key.group));
   }
-  // Stalled watchers must not keep the budget from the others for long.
-  const Duration unread_timeout = held_bytes_ < options_.total_bytes
-                                      ? options_.unread_timeout
-                                      : std::min(options_.unread_timeout, seconds(2));
+  end_unread(now);
+  for (auto& [id, watcher] : watchers_)
+    if (now - watcher.sent_at >= options_.progress_interval) request_progress(id);
+}
+
+/// While the budget is used up, those that have read nothing for longest end early, until it has room.
+void WatchHub::end_unread(Instant now) {
+  std::erase_if(streams_read_at_, [&](const auto& it) { return now - it.second >= options_.unread_timeout; });
+  std::set<std::pair<Instant, WatchId>> stalled;
   for (auto& [id, watcher] : watchers_) {
-    const Duration idle = now - watcher.sent_at;
-    if (watcher.sent_bytes && idle >= unread_timeout) {
-      fail(watcher,
-           {ErrorCode::Overloaded, "the client stopped reading; resume the watch from its last cursor"});
-      acknowledge(id);
-    } else if (idle >= options_.progress_interval) {
-      request_progress(id);
-    }
+    if (!watcher.sent) continue;
+    const auto stream = streams_read_at_.find(watcher.stream());
+    const Instant since =
+        std::max(watcher.sent_at, stream == streams_read_at_.end() ? Instant{} : stream->second);
+    if (now - since >= std::min(options_.unread_timeout, kUnreadTimeoutWhenFull)) stalled.emplace(since, id);
+  }
+  for (const auto& [since, id] : stalled) {
+    if (now - since < options_.unread_timeout && !is_full()) break;
+    const Error unread{ErrorCode::Overloaded,
+                       "the client stopped reading; resume the watch from its last cursor"};
+    output_.ends.push_back({id, watchers_.at(id).error.value_or(unread)});
+    remove(id);
   }
 }
 
 WatchOutput WatchHub::take(Instant now) {
+  for (const WatchId stream : std::exchange(reading_streams_, {})) streams_read_at_[stream] = now;
   if (now >= sweep_at_) sweep(now);
   for (const WatchId id : std::exchange(changed_, {}))
     if (Watcher* watcher = find(id)) serve(*watcher, now);

@@ -2,7 +2,8 @@
 // The watches of one node, as deterministic logic over ReadEvents.
 //
 // One long poll per space and group (a feed) serves all watchers that keep up. A watcher that starts in the
-// past or reads slowly is detached from the feed, keeps only its position, and catches up with its own polls.
+// past or reads slowly is detached from the feed, keeps only its position, and catches up with polls that it
+// shares with the others that are behind.
 // Events are complete and ordered within each group, and for each key of a range that moves.
 //
 // After any input, and at wake_at(), call take() and perform its output.
@@ -16,19 +17,18 @@
 #include <string>
 #include <vector>
 
-#include "core/client/watch_cursor.h"
-#include "core/client/watch_selection.h"
+#include "core/client/watch_requests.h"
+#include "core/client/watcher_state.h"
 #include "core/machine/operation.h"
 #include "core/machine/store/operations.h"
 
 namespace pawl::client {
 
-using PollId = StrongId<struct PollIdTag>;
-
 struct WatchOptions {
   /// Events buffered for a watcher. A single page of ReadEvents may exceed this.
   std::uint64_t buffer_bytes = 256U << 10U;
-  /// Buffered and unacknowledged events of all watchers. Above it only small batches are made.
+  /// Buffered and unacknowledged events of all watchers (watch_memory.h). Above it only small batches are
+  /// made.
   std::uint64_t total_bytes = 256U << 20U;
   /// Recent events that a feed keeps, so that a watcher can attach while writes continue.
   std::uint64_t tail_bytes = 64U << 10U;
@@ -39,7 +39,7 @@ struct WatchOptions {
   Duration progress_interval = seconds(5);
   /// A watch ends with NotLeader if one of its groups cannot be read for this long.
   Duration unavailable_timeout = seconds(10);
-  /// A watch ends with Overloaded if a batch is not acknowledged for this long.
+  /// A watch ends with Overloaded if it has a batch, and its stream acknowledges none for this long.
   Duration unread_timeout = seconds(60);
 };
 
@@ -49,16 +49,6 @@ struct WatchPoll {
   machine::Query query;
   /// Submit it with WhenNotLeader::ReadStale instead.
   bool may_be_stale = false;
-};
-
-/// Send it to the watcher, then call WatchHub::acknowledge(). A watcher's first batch has no events.
-struct WatchBatch {
-  WatchId watcher;
-  std::vector<store::Event> events;
-  /// Resumes after this batch.
-  std::string cursor;
-  /// With this batch, all events up to and including this revision are delivered.
-  std::uint64_t complete_revision = 0;
 };
 
 /// The hub has removed the watcher. Its last batch was acknowledged, unless `unread_timeout` passed.
@@ -75,12 +65,13 @@ struct WatchOutput {
 
 class WatchHub {
  public:
-  explicit WatchHub(std::uint64_t groups, const WatchOptions& options = {})
-      : groups_(groups), options_(options) {}
+  explicit WatchHub(const CursorFormat& cluster, const WatchOptions& options = {})
+      : cursors_(cluster), options_(options) {}
   WatchHub(WatchHub&&) = default;
   WatchHub& operator=(WatchHub&&) = default;
 
   void set_options(const WatchOptions& options) { options_ = options; }
+  void raise_level(FeatureLevel level) { cursors_.level = std::max(cursors_.level, level); }
 
   /// An invalid watch is reported as a WatchEnd.
   void add(WatchId id, WatchSpec spec, Instant now);
@@ -98,79 +89,22 @@ class WatchHub {
   Instant wake_at() const { return sweep_at_; }
 
   std::size_t watcher_count() const { return watchers_.size(); }
-  std::uint64_t held_bytes() const { return held_bytes_; }
+  std::uint64_t held_bytes() const { return memory_.bytes(); }
 
  private:
-  using Matches = std::vector<const store::Event*>;
-
-  struct Feed {
-    /// Where the next poll begins; revision 0 until that is known.
-    EventPosition position;
-    /// All events from `tail_start` to `position`.
-    std::deque<store::Event> tail;
-    EventPosition tail_start;
-    std::uint64_t tail_bytes = 0;
-    std::set<WatchId> watchers;
-    WatchIndex index;
-    PollId poll;
-    /// The last response that a quorum stood behind.
-    Instant answered_at;
-    /// Watchers with WatchSpec::may_read_stale, and when one last joined or was served without a quorum.
-    std::size_t stale_readers = 0;
-    Instant read_stale_at;
-  };
-
-  /// A watcher's state in one group.
-  struct Lane {
-    GroupId group;
-    Feed* feed = nullptr;
-    /// Earlier events are delivered or buffered. While attached, so are those before the feed's position.
-    EventPosition position;
-    bool is_attached = false;
-    /// Keys arrived from this group at `position`, so its lane must get there first.
-    std::optional<std::uint32_t> follows{};
-
-    EventPosition reached() const;
-  };
-
-  struct Watcher {
-    WatchId id;
-    WatchSpec spec;
-    std::uint64_t scope = 0;
-    std::vector<Lane> lanes;
-    /// Lanes whose start is not confirmed yet.
-    std::size_t unconfirmed = 0;
-    /// Detached lanes, which take turns to catch up.
-    std::deque<GroupId> behind;
-    bool is_catching_up = false;
-    /// Delivered before `buffer`.
-    std::optional<WatchBatch> sealed;
-    std::vector<store::Event> buffer;
-    std::uint64_t sealed_bytes = 0;
-    std::uint64_t buffer_bytes = 0;
-    /// Size of the unacknowledged batch.
-    std::optional<std::uint64_t> sent_bytes;
-    Instant sent_at;
-    bool wants_progress = false;
-    std::optional<Error> error;
-
-    Lane& lane(GroupId group) { return lanes[group.value - lanes.front().group.value]; }
-    bool is_blocked(const Lane& it) const {
-      return it.follows && *it.follows < lanes.size() &&
-             lanes[*it.follows].reached().revision < it.position.revision;
-    }
-  };
+  using Watcher = WatcherState;
 
   struct Poll {
     enum class Kind : std::uint8_t { Feed, Start, Confirm, CatchUp };
     Kind kind = Kind::Feed;
+    /// Of a CatchUp poll: whose position it reads. An error concerns no other watcher.
     WatchId watcher;
     store::ReadEventsRequest request;
     Instant started_at;
     bool may_be_stale = false;
   };
 
-  struct Page;
+  using Page = EventPage;
 
   std::expected<Watcher, Error> make_watcher(WatchId id, WatchSpec spec) const;
   Watcher* find(WatchId id);
@@ -182,19 +116,25 @@ class WatchHub {
   bool is_wanted(PollId id, const Poll& poll);
   void feed_polled(const Poll& poll, const std::expected<Page, Error>& page, Instant now);
   void watcher_polled(Watcher& watcher, const Poll& poll, const Page& page);
+  /// The events of the page for each of `all`, which `index` has, whose lane is attached or not as given.
+  std::map<WatchId, EventListPtr> match(GroupId group, const Page& page, const WatchIndex& index,
+                                        const std::set<WatchId>& all, bool is_attached);
   void fan_out(GroupId group, Feed& feed, const Page& page);
+  void backlog_polled(Watcher& reader, const Poll& poll, const Page& page);
+  void advance(Watcher& watcher, Lane& lane, EventListPtr list, const Page& page);
 
-  bool has_room(const Watcher& watcher, const Matches& events) const;
-  void buffer(Watcher& watcher, const Matches& events);
-  static void seal(Watcher& watcher);
+  bool is_full() const { return memory_.bytes() >= options_.total_bytes; }
+  bool has_room(const Watcher& watcher, std::uint64_t bytes);
   void detach(Watcher& watcher, Lane& lane);
   bool try_attach(Watcher& watcher, Lane& lane);
   void catch_up(Watcher& watcher);
   void serve(Watcher& watcher, Instant now);
+  void read_for(Watcher& reader, GroupId group, Instant now);
   void start_catch_ups(Instant now);
   void sweep(Instant now);
+  void end_unread(Instant now);
 
-  std::uint64_t groups_;
+  CursorFormat cursors_;
   WatchOptions options_;
   std::map<WatchId, Watcher> watchers_;
   std::map<EventSource, Feed> feeds_;
@@ -206,10 +146,18 @@ class WatchHub {
   std::set<WatchId> changed_;
   /// Watchers with a lane that waits for another one.
   std::set<WatchId> blocked_;
-  std::deque<std::pair<WatchId, GroupId>> catch_up_queue_;
+  /// Watchers that wait for the rest of a revision.
+  std::set<WatchId> unfinished_;
+  /// Streams of several watchers that have acknowledged a batch since the last take().
+  std::vector<WatchId> reading_streams_;
+  /// When streams last did so, for as long as that can keep a watcher from ending.
+  std::map<WatchId, Instant> streams_read_at_;
+  /// It includes each feed that has a backlog and no poll for it.
+  std::deque<EventSource> catch_up_queue_;
   std::uint64_t catch_up_polls_ = 0;
   std::uint64_t lane_count_ = 0;
-  std::uint64_t held_bytes_ = 0;
+  std::uint64_t last_list_id_ = 0;
+  WatchMemory memory_;
   Instant sweep_at_ = kNever;
   WatchOutput output_;
 };

@@ -29,6 +29,10 @@ struct WatchSpec {
   bool ephemeral = false;
   /// Not in WatchRequest. Without a quorum, the watch goes on with what this node's replica has.
   bool may_read_stale = false;
+  /// Not in WatchRequest. A batch never has only a part of a revision. For a named space that is not ranged.
+  bool whole_revisions = false;
+  /// Not in WatchRequest. Watchers whose batches are read one after another give the ID of the first of them.
+  WatchId shared_stream{};
 };
 
 /// One history of changes.
@@ -47,7 +51,7 @@ bool selects(const WatchSpec& spec, std::string_view key);
 /// The groups that can hold selected keys: one, or all in ascending order.
 std::vector<GroupId> watched_groups(const WatchSpec& spec, std::uint64_t groups);
 
-/// A hash of the selection, which ties a cursor to it.
+/// A hash of the selection, which ties a cursor to it. `groups` is 0 for a cursor that names its cluster.
 std::uint64_t cursor_scope(const WatchSpec& spec, std::uint64_t groups);
 
 /// Files each watch under the prefix that all its keys share.

@@ -1,36 +1,25 @@
 #pragma once
-// The latest events of a port's watches as messages, so that each is converted and serialized once for all
-// its watchers. Belongs to one thread.
+// Converts and serializes each event of a port once for all its watchers. Belongs to the thread of their hub.
 
-#include <cstdint>
-#include <map>
+#include <memory>
 #include <span>
-#include <tuple>
 #include <vector>
 
-#include "core/machine/store/operations.h"
+#include "core/client/watch_events.h"
 #include "real/api/stream_reply.h"
 
 namespace pawl::real::api {
 
-class SharedEvents {
- public:
-  using Convert = StreamReplyPtr (*)(const store::Event&);
-
-  explicit SharedEvents(Convert convert) : convert_(convert) {}
-
-  std::vector<StreamReplyPtr> messages_of(std::span<const store::Event> events);
-
- private:
-  struct Known {
-    store::Event event;
-    StreamReplyPtr message;
-  };
-
-  Convert convert_;
-  /// By revision, ordinal, and whether it has the previous value. Other spaces and groups reuse positions.
-  std::map<std::tuple<std::uint64_t, std::uint32_t, bool>, Known> known_;
-  std::size_t bytes_ = 0;
-};
+/// All calls for the events of one hub must give the same `convert`.
+inline std::vector<StreamReplyPtr> messages_of(std::span<const client::EventPtr> events,
+                                               StreamReplyPtr (*convert)(const store::Event&)) {
+  std::vector<StreamReplyPtr> messages;
+  messages.reserve(events.size());
+  for (const client::EventPtr& shared : events) {
+    if (!shared->converted) shared->converted = convert(shared->event);
+    messages.push_back(std::static_pointer_cast<const StreamReply>(shared->converted));
+  }
+  return messages;
+}
 
 }  // namespace pawl::real::api

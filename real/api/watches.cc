@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "core/base/digest.h"
 #include "core/wire/store_api.h"
+#include "real/api/shared_events.h"
 #include "real/base/clock.h"
 
 namespace pawl::real::api {
@@ -13,10 +15,13 @@ Error watch_shut_down() {
           "this node is shutting down; resume the watch from its last cursor on another node"};
 }
 
-std::expected<std::uint64_t, Error> final_group_count(const std::expected<NodeStatus, Error>& status) {
+std::expected<client::CursorFormat, Error> cluster_in(const std::expected<NodeStatus, Error>& status) {
   if (!status) return std::unexpected(status.error());
   // Before bootstrap a node has a single placeholder group, which never has a term.
-  if (status->groups.size() > 1 || status->node.raft.term > Term{}) return status->groups.size();
+  if (status->groups.size() > 1 || status->node.raft.term > Term{})
+    return client::CursorFormat{status->groups.size(),
+                                Hasher().add(std::string_view(status->lineage.cluster)).finish().low,
+                                status->level};
   return std::unexpected(Error{ErrorCode::NotLeader, "this node has not joined its cluster yet"});
 }
 
@@ -28,7 +33,7 @@ StreamReplyPtr event_message(const store::Event& event) {
 
 }  // namespace
 
-Watches::Watches(Gateway& gateway, Loop& loop) : gateway_(gateway), loop_(loop), events_(event_message) {}
+Watches::Watches(Gateway& gateway, Loop& loop) : gateway_(gateway), loop_(loop) {}
 
 Cancel Watches::start(client::WatchSpec spec, std::shared_ptr<ReplySink> sink) {
   const client::WatchId id{++last_id_};
@@ -57,10 +62,10 @@ void Watches::add(client::WatchId id, client::WatchSpec spec) {
   if (is_retired_) return finish(id, watch_shut_down());
   if (driver_) return driver_->hub().add(id, std::move(spec), read_monotonic());
   gateway_.status({}, [this, id, spec](const std::expected<NodeStatus, Error>& status) {
-    loop_.post([this, id, spec, groups = final_group_count(status)] {
-      if (!groups) return finish(id, groups.error());
+    loop_.post([this, id, spec, cluster = cluster_in(status)] {
+      if (!cluster) return finish(id, cluster.error());
       if (!driver_)
-        driver_.emplace(loop_, gateway_, client::WatchHub(*groups, options_),
+        driver_.emplace(loop_, gateway_, client::WatchHub(*cluster, options_),
                         std::bind_front(&Watches::send, this),
                         [this](const client::WatchEnd& end) { finish(end.watcher, end.error); });
       if (sinks_.contains(id)) add(id, spec);
@@ -78,10 +83,10 @@ void Watches::finish(client::WatchId id, const std::optional<Error>& error) {
 void Watches::send(client::WatchBatch batch) {
   const client::WatchId id = batch.watcher;
   // Watchers of the same keys that keep up get equal batches, one after the other.
-  if (!last_reply_ || batch.cursor != last_batch_.cursor || batch.events != last_batch_.events) {
+  if (!last_reply_ || batch.cursor != last_batch_.cursor || batch.lists != last_batch_.lists) {
     v1::WatchReply reply;
     reply.set_cursor(batch.cursor);
-    last_reply_ = stream_reply(std::move(reply), events_.messages_of(batch.events));
+    last_reply_ = stream_reply(std::move(reply), messages_of(batch.events(), event_message));
     last_batch_ = std::move(batch);
   }
   sinks_.at(id)->write(last_reply_,

@@ -5,7 +5,6 @@
 #include <map>
 #include <optional>
 
-#include "real/api/shared_events.h"
 #include "real/api/watch_driver.h"
 
 namespace pawl::real::api {
@@ -30,7 +29,6 @@ class Watches {
   /// Made once the number of groups is known.
   std::optional<WatchDriver> driver_;
   std::map<client::WatchId, std::shared_ptr<ReplySink>> sinks_;
-  SharedEvents events_;
   client::WatchBatch last_batch_;
   StreamReplyPtr last_reply_;
   bool is_retired_ = false;

@@ -179,7 +179,8 @@ std::optional<Event> event_of(const Space& space, const Change& change, bool is_
   const Version& version = *change.current;
   Event event{.deleted = version.count == 0,
               .entry = Found{&version, is_kept}.entry(space),
-              .ordinal = version.position.ordinal};
+              .ordinal = version.position.ordinal,
+              .expired = version.is_expiry};
   const Found previous{with_previous ? if_live(change.previous.get()) : nullptr, is_kept};
   if (previous.version != nullptr) event.previous = previous.entry(space);
   if (!event.entry || (previous.version != nullptr && !event.previous)) return std::nullopt;
@@ -214,6 +215,9 @@ Result<ReadEventsReply> read_events(const Reader& reader, const ReadEventsReques
   const KeyRange range = range_of(poll);
   ReadEventsReply page;
   Position next = std::max(from, end);
+  // No key is empty. Each new watch sends such a read, to learn whether its position is compacted.
+  if (range.end == std::string_view("\0", 1))
+    return ReadEventsReply{.revision = next.revision, .ordinal = next.ordinal};
   std::size_t bytes = 0;
   std::size_t seen = 0;
   bool lacks_value = false;

@@ -47,6 +47,9 @@ struct Version {
   mutable const Version* previous = nullptr;
   /// Since the cache last looked.
   mutable bool was_read = false;
+  /// A deletion at the end of a time to live. It is in no row or digest, so it is lost when the history is
+  /// loaded.
+  bool is_expiry = false;
   /// The key's versions since its last landmark; 0 for a landmark (Space::at_revision).
   std::uint8_t depth = 1;
   /// Not 0 if a later version has kept this value or appended to it. The value is then this many bytes from

@@ -340,7 +340,7 @@ void Writer::expire(const KeyName& name) {
     const auto sequence = reader.sequence_entry("", name.key);
     deletes_sequence = sequence && sequence->ttl_ms != 0;
   }
-  keys.erase(name.space, name.key, timestamp);
+  keys.add(name.space, {.key = name.key, .timestamp = timestamp, .is_expiry = true});
 }
 
 Error too_many_deletions() {

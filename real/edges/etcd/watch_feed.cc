@@ -1,5 +1,6 @@
 #include "real/edges/etcd/watch_feed.h"
 
+#include "real/api/shared_events.h"
 #include "real/edges/etcd/keys.h"
 
 namespace pawl::real::etcd {
@@ -20,16 +21,19 @@ api::StreamReplyPtr event_message(const store::Event& event) {
 WatchFeed::WatchFeed(Loop& loop, api::Gateway& gateway)
     : loop_(loop),
       driver_(
-          loop, gateway, client::WatchHub(1),
+          loop, gateway, client::WatchHub({.groups = 1}),
           [this](client::WatchBatch batch) {
             Subscriber* subscriber = subscribers_.at(batch.watcher);
             subscriber->deliver({std::move(batch)});
           },
           [this](const client::WatchEnd& end) {
             if (const auto found = subscribers_.find(end.watcher); found != subscribers_.end())
-              found->second->deliver({{.watcher = end.watcher, .events = {}, .cursor = {}}, end.error});
-          }),
-      events_(event_message) {}
+              found->second->deliver({{.watcher = end.watcher, .lists = {}, .cursor = {}}, end.error});
+          }) {}
+
+std::vector<api::StreamReplyPtr> WatchFeed::messages_of(std::span<const client::EventPtr> events) {
+  return api::messages_of(events, event_message);
+}
 
 Subscriber::~Subscriber() {
   while (!ids_.empty()) remove(*ids_.begin());
@@ -42,6 +46,9 @@ client::WatchId Subscriber::add(const store::KeyRange& range, std::uint64_t from
   spec.from_revision = from_revision;
   spec.with_previous = with_previous;
   spec.may_read_stale = may_read_stale;
+  spec.whole_revisions = true;
+  if (stream_ == client::WatchId{}) stream_ = id;
+  spec.shared_stream = stream_;
   ids_.insert(id);
   feed_.subscribers_.emplace(id, this);
   feed_.driver_.hub().add(id, std::move(spec), feed_.loop_.monotonic());

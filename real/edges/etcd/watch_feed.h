@@ -6,7 +6,6 @@
 #include <optional>
 #include <set>
 
-#include "real/api/shared_events.h"
 #include "real/api/watch_driver.h"
 
 namespace pawl::real::etcd {
@@ -18,16 +17,14 @@ class WatchFeed {
   WatchFeed(Loop& loop, api::Gateway& gateway);
 
   void set_options(const client::WatchOptions& options) { driver_.hub().set_options(options); }
-  std::vector<api::StreamReplyPtr> messages_of(std::span<const store::Event> events) {
-    return events_.messages_of(events);
-  }
+  /// As etcd's events.
+  static std::vector<api::StreamReplyPtr> messages_of(std::span<const client::EventPtr> events);
 
  private:
   friend class Subscriber;
 
   Loop& loop_;
   api::WatchDriver driver_;
-  api::SharedEvents events_;
   std::map<client::WatchId, Subscriber*> subscribers_;
   client::WatchId last_id_;
 };
@@ -38,7 +35,7 @@ struct Delivery {
   std::optional<Error> error{};
 };
 
-/// The watches of one call. Each has at most one batch waiting here.
+/// The watches of one call. Each has at most one batch waiting here, which has whole revisions.
 class Subscriber {
  public:
   Subscriber(WatchFeed& feed, Signal& delivered) : feed_(feed), delivered_(delivered) {}
@@ -63,6 +60,8 @@ class Subscriber {
 
   WatchFeed& feed_;
   Signal& delivered_;
+  /// The first watch that it has had.
+  client::WatchId stream_;
   std::set<client::WatchId> ids_;
   std::deque<Delivery> deliveries_;
   std::optional<client::WatchId> taken_;

@@ -37,21 +37,28 @@ pb::WatchResponse watch_response(std::int64_t id, std::uint64_t revision) {
 }
 
 /// If a transaction changes a key twice, etcd reports the value before the transaction both times.
-void hide_intermediate_values(std::vector<store::Event>& events) {
-  const auto revision = [](const store::Event& event) { return event.entry->revision; };
-  if (std::ranges::adjacent_find(events, {}, revision) == events.end()) return;
+void hide_intermediate_values(std::vector<client::EventPtr>& events) {
+  const auto revision = [](const client::EventPtr& it) { return it->event.entry->revision; };
+  const auto follows_itself = [&](const client::EventPtr& it) {
+    return it->event.previous && it->event.previous->revision == revision(it);
+  };
+  if (std::ranges::none_of(events, follows_itself)) return;
   std::map<std::pair<std::uint64_t, std::string_view>, const store::Event*> first_changes;
-  for (store::Event& event : events) {
-    const auto [first, is_first] = first_changes.try_emplace({revision(event), event.entry->key}, &event);
-    if (!is_first && event.previous) event.previous = first->second->previous;
+  for (client::EventPtr& it : events) {
+    const auto [first, is_first] =
+        first_changes.try_emplace({revision(it), it->event.entry->key}, &it->event);
+    if (is_first || !it->event.previous) continue;
+    client::SharedEvent own{it->event};
+    own.event.previous = first->second->previous;
+    it = std::make_shared<const client::SharedEvent>(std::move(own));
   }
 }
 
 /// How many of the events fit into the next fragment. The first one always does.
-std::size_t fragment_length(std::span<const store::Event> events) {
+std::size_t fragment_length(std::span<const client::EventPtr> events) {
   std::size_t count = 0;
   for (std::size_t bytes = 0; count < events.size(); ++count) {
-    bytes += encoded_size(events[count]);
+    bytes += encoded_size(events[count]->event);
     if (count > 0 && bytes > kFragmentBytes) break;
   }
   return count;
@@ -87,8 +94,6 @@ class WatchStream {
     std::uint64_t complete = 0;
     /// As the client gave it. No progress is reported before it.
     std::uint64_t start_revision = 0;
-    /// Events that wait for the rest of their revision.
-    std::vector<store::Event> partial;
     Reservation memory;
     Instant sent_at;
   };
@@ -209,7 +214,10 @@ class WatchStream {
   Status handle(Delivery& delivery, const Status& identity) {
     Watch& watch = watches_.at(delivery.batch.watcher);
     const bool is_permitted = identity.ok() && context_.permits(auth::Right::Read, watch.range);
-    if (is_permitted && !delivery.error) return forward(watch, delivery.batch);
+    if (is_permitted && !delivery.error) {
+      forward(watch, delivery.batch);
+      return kOk;
+    }
     pb::WatchResponse response = watch_response(watch.id, 0);
     if (!is_permitted) {
       response.set_cancel_reason(cancel_reason(identity.ok() ? Status(kPermissionDenied) : identity));
@@ -222,30 +230,22 @@ class WatchStream {
     return kOk;
   }
 
-  Status forward(Watch& watch, client::WatchBatch& batch) {
-    std::vector<store::Event> events = std::move(watch.partial);
-    std::ranges::move(batch.events, std::back_inserter(events));
+  void forward(Watch& watch, const client::WatchBatch& batch) {
+    std::vector<client::EventPtr> events = batch.events();
     watch.complete = batch.complete_revision;
-    const auto rest = std::ranges::partition_point(
-        events, [&](const store::Event& event) { return event.entry->revision <= watch.complete; });
-    watch.partial = std::vector(std::move_iterator(rest), std::move_iterator(events.end()));
-    events.erase(rest, events.end());
     hide_intermediate_values(events);
-    std::erase_if(events, [&](const store::Event& it) {
-      return !(it.deleted ? watch.wants_deletions : watch.wants_puts);
+    std::erase_if(events, [&](const client::EventPtr& it) {
+      return !(it->event.deleted ? watch.wants_deletions : watch.wants_puts);
     });
     const bool is_progress_due = watch.wants_progress && watch.complete >= watch.start_revision &&
                                  context_.backend.loop.monotonic() - watch.sent_at >= kNotifyInterval;
     if (!events.empty() || is_progress_due) send_batch(watch, events);
-    watch.memory.set(watch.base_bytes());
-    for (const store::Event& event : watch.partial) watch.memory.add(sizeof event + encoded_size(event));
-    return watch.partial.empty() || watch.memory.fits() ? kOk : kWatchOverflow;
   }
 
-  void send_batch(Watch& watch, std::span<const store::Event> events) {
+  void send_batch(Watch& watch, std::span<const client::EventPtr> events) {
     do {
       const std::size_t count = watch.wants_fragments ? fragment_length(events) : events.size();
-      auto messages = context_.backend.feed.messages_of(events.first(count));
+      auto messages = WatchFeed::messages_of(events.first(count));
       events = events.subspan(count);
       auto response = std::make_unique<pb::WatchResponse>(watch_response(watch.id, watch.complete));
       response->set_fragment(!events.empty());

@@ -14,6 +14,8 @@
 namespace pawl::sim {
 namespace {
 
+constexpr client::WatchId kSharedStream{UINT64_MAX};
+
 class WatchClient {
  public:
   explicit WatchClient(PawlSession& me)
@@ -21,12 +23,15 @@ class WatchClient {
         draw_(me),
         state_(me.store_oracle().order().state()),
         groups_(me.run().options.groups),
+        cluster_{.groups = groups_, .cluster = std::uint64_t{1} << 40U},
         hub_(new_hub({})) {}
 
   void run() {
     connect();
     while (me_.goes_on()) {
       if (watches_.size() < 3) add(new_watch());
+      if (watches_.size() < 6 && !watches_.empty() && draw_.chance("watch.twin", 15)) add(twin());
+      if (draw_.chance("watch.large_revision", 8)) watch_a_large_revision();
       exchange();
       if (!watches_.empty() && draw_.chance("watch.cancels", 3))
         hub_.remove(watches_.extract(watches_.begin()).key());
@@ -67,6 +72,7 @@ class WatchClient {
     std::map<std::string, std::uint64_t> revisions{};
     /// Ephemeral keys only: a key that `revisions` lacks does not exist.
     bool knows_all_keys = false;
+    bool cursor_names_cluster = false;
   };
 
   Instant now() const { return {me_.now().ns + 1}; }
@@ -75,7 +81,7 @@ class WatchClient {
     const auto report = [&me = me_](const std::string& fault) {
       me.store_oracle().report(oracle::kWatches, fault);
     };
-    return {groups_, options, now(), report};
+    return {cluster_, options, now(), report};
   }
 
   Watch new_ephemeral_watch() {
@@ -98,10 +104,39 @@ class WatchClient {
     // As on the etcd port, whose space is a named one.
     watch.spec.may_read_stale =
         !model::has_timestamp_revisions(keys.space) && draw_.chance("watch.stale", 40);
+    watch.spec.whole_revisions =
+        !model::has_timestamp_revisions(keys.space) && draw_.chance("watch.whole_revisions", 60);
+    if (draw_.chance("watch.shares_a_stream", 50)) watch.spec.shared_stream = kSharedStream;
     for (GroupId group; group.value < groups_; group = group.next())
       if (state_.keys.only_group(keys).value_or(group) == group) watch.groups.push_back(group);
     watch.positions.assign(watch.groups.size(), {watch.spec.from_revision});
     return watch;
+  }
+
+  /// It selects the same keys from the same position, so the two can share their events.
+  Watch twin() {
+    Watch watch = watches_.rbegin()->second;
+    watch.is_slow = draw_.chance("watch.slow", 30);
+    if (!watch.spec.ephemeral) watch.spec.with_previous = draw_.chance("store.previous", 50);
+    return watch;
+  }
+
+  /// Others seldom write several keys of a named space at once, which can take several pages of events.
+  void watch_a_large_revision() {
+    if (me_.plan().script == Script::EphemeralWatcher) return;
+    const model::KeySet keys{.space = draw_.space()};
+    machine::Transaction writes;
+    for (const char* key : {"k", "k1", "k2", "l", "m"})
+      writes.steps.emplace_back(
+          store::operation({store::SetKeyRequest{.space = keys.space, .key = key, .value = Bytes("v")}}));
+    me_.pipe(host_, machine::Request{{}, std::move(writes)}, node::WhenNotLeader::Forward);
+    if (watches_.size() >= 6) return;
+    Watch watch{request_for<client::WatchSpec>(keys), {*state_.keys.only_group(keys)}, {}};
+    watch.spec.whole_revisions = true;
+    watch.spec.from_revision = state_.keys.revision(keys.space) + 1;
+    watch.positions = {{watch.spec.from_revision}};
+    if (draw_.chance("watch.shares_a_stream", 50)) watch.spec.shared_stream = kSharedStream;
+    add(std::move(watch));
   }
 
   void add(Watch watch) {
@@ -119,11 +154,14 @@ class WatchClient {
     if (draw_.chance("watch.small_total", 30)) options.total_bytes = 600;
     if (draw_.chance("watch.few_lanes", 15)) options.lanes_max = groups_ + 1;
     if (draw_.chance("watch.impatient", 30)) options.unread_timeout = milliseconds(400);
+    // As during an upgrade, a cursor of either form can reach a node that writes the other.
+    cluster_.level = draw_.chance("watch.names_the_cluster", 70) ? kUndoLevel : kCleanupLevel;
     hub_.shut_down(now());
     hub_ = new_hub(options);
     polls_.clear();
     for (auto& [id, watch] : std::exchange(watches_, {})) {
       if (!watch.spec.cursor.empty()) try_damaged_cursor(watch.spec);
+      if (watch.cursor_names_cluster) try_foreign_cursor(watch.spec);
       if (!draw_.chance("watch.closes", 20)) add(std::move(watch));
     }
   }
@@ -139,11 +177,26 @@ class WatchClient {
       default: spec.cursor[at] = spec.cursor[at] == '1' ? '2' : '1';
     }
     PAWL_SOMETIMES("client.sends-a-damaged-cursor");
-    client::WatchHub hub(groups_);
+    if (!is_refused({groups_, cluster_.cluster}, std::move(spec), ErrorCode::InvalidArgument))
+      me_.blame("a watch accepted a damaged cursor");
+  }
+
+  /// Another cluster has another history, whether or not it has as many groups.
+  void try_foreign_cursor(const client::WatchSpec& spec) {
+    PAWL_SOMETIMES("client.sends-a-cursor-to-another-cluster");
+    const client::CursorFormat other{groups_ + draw_.below("watch.other_groups", 2), ~cluster_.cluster,
+                                     cluster_.level};
+    if (!is_refused(other, spec, ErrorCode::Compacted))
+      me_.blame("a watch accepted another cluster's cursor");
+  }
+
+  bool is_refused(const client::CursorFormat& cluster, client::WatchSpec spec, ErrorCode code) const {
+    client::WatchHub hub(cluster);
+    // A damaged watch may be one on another space.
+    spec.whole_revisions = false;
     hub.add(last_id_, std::move(spec), now());
     const client::WatchOutput output = hub.take(now());
-    if (output.ends.size() != 1 || output.ends.front().error.code != ErrorCode::InvalidArgument)
-      me_.blame("a watch accepted a damaged cursor");
+    return output.ends.size() == 1 && output.ends.front().error.code == code;
   }
 
   void exchange() {
@@ -196,7 +249,8 @@ class WatchClient {
 
   void check_ephemeral(Watch& watch, const client::WatchBatch& batch) {
     watch.spec.cursor = batch.cursor;
-    for (const store::Event& event : batch.events) {
+    for (const client::EventPtr& shared : batch.events()) {
+      const store::Event& event = shared->event;
       if (event.lost) {
         PAWL_SOMETIMES("client.watch-reports-lost-keys", !watch.revisions.empty());
         watch.revisions.clear();
@@ -211,14 +265,20 @@ class WatchClient {
   }
 
   void check(Watch& watch, const client::WatchBatch& batch) {
+    watch.cursor_names_cluster = cluster_.level >= kUndoLevel;
+    if (!watch.cursor_names_cluster &&
+        !client::decode_cursor(client::cursor_scope(watch.spec, groups_), watch.groups.size(), batch.cursor))
+      me_.blame("a watch returned a cursor that a node of an earlier release cannot read");
     if (watch.spec.ephemeral) return check_ephemeral(watch, batch);
-    const auto ends =
-        client::decode_cursor(client::cursor_scope(watch.spec, groups_), watch.groups.size(), batch.cursor);
+    const auto ends = cluster_.read(watch.spec, batch.cursor);
     if (!ends) return me_.blame("a watch returned an invalid cursor");
-    PAWL_SOMETIMES("client.watch-delivers-events", !batch.events.empty());
+    PAWL_SOMETIMES("client.watch-delivers-events", !batch.lists.empty());
+    if (watch.spec.whole_revisions && ends->front().ordinal != 0)
+      me_.blame("a watch delivered only a part of a revision");
     watch.spec.cursor = batch.cursor;
     std::map<GroupId, std::vector<store::Event>> events;
-    for (const store::Event& event : batch.events) {
+    for (const client::EventPtr& shared : batch.events()) {
+      const store::Event& event = shared->event;
       events[origin_of(watch, event)].push_back(event);
       if (std::exchange(watch.revisions[event.entry->key], event.entry->revision) > event.entry->revision)
         me_.blame("a watch delivered the events of a key out of order");
@@ -247,6 +307,7 @@ class WatchClient {
   StoreGenerator draw_;
   const model::ClusterState& state_;
   std::uint64_t groups_;
+  client::CursorFormat cluster_;
   AuditedWatchHub hub_;
   HostId host_;
   client::WatchId last_id_;

@@ -142,6 +142,7 @@ const LISTINGS = {
     columns: [
       column("Time", (request) => new Date(Number(request.time_ms)).toLocaleTimeString()),
       column("Operation", (request) => request.operation),
+      column("Command", (request) => request.command),
       column("Name", (request) => subjectCell(request.name, request.space)),
       column("User", (request) => subjectCell(request.user, "")),
       column("Client", (request) => subjectCell(request.client, "")),
