@@ -57,7 +57,7 @@ pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc off
 pawl_library(pawl_real_resp_text redis/command_answers.cc redis/commands.cc redis/lease_command.cc redis/lock_command.cc
              redis/parser.cc redis/reply.cc redis/sequence_command.cc redis/shape.cc
              redis/syntax.cc redis/tracking.cc redis/command_table.cc redis/key_arguments.cc
-             redis/key_command.cc redis/key_replies.cc redis/lcs.cc redis/database.cc
+             redis/key_command.cc redis/key_replies.cc redis/lcs.cc redis/database.cc redis/keyspace_channels.cc
              LIBS pawl_machine pawl_base)
 pawl_parses(pawl_real_resp_text)
 pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edges/resp/combiner.cc
@@ -66,7 +66,8 @@ pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edge
              edges/resp/transaction.cc edges/resp/transaction_commands.cc
              edges/resp/client_access.cc edges/resp/lock_places.cc edges/resp/pipeline.cc edges/resp/subscriptions.cc
              edges/resp/key_answer.cc edges/resp/transfer_window.cc edges/resp/script_commands.cc
-             edges/resp/flush.cc edges/resp/get_batches.cc edges/resp/slowlog_command.cc
+             edges/resp/flush.cc edges/resp/get_batches.cc edges/resp/keyspace_watch.cc edges/resp/script_queue.cc
+             edges/resp/slowlog_command.cc
              LIBS pawl_real_api pawl_real_resp_text pawl_real_port)
 pawl_parses(pawl_real_resp)
 

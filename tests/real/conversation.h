@@ -128,10 +128,18 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
     return level >= kCleanupLevel;
   }
   scripts::Runner& script_runner() override { return script_runner_; }
-  void run_script(scripts::Job job, scripts::Runner::Done done) override {
+  FeatureLevel feature_level() const override { return level; }
+  void run_scripts(const api::CallContext& /*context*/, std::vector<scripts::JobPtr> jobs,
+                   scripts::Runner::Done done) override {
     scripts::Controls controls;
-    const scripts::JobRun run{job, *this};
-    done(scripts::run_jobs({&run, 1}, controls, [] {}).results.front());
+    std::vector<scripts::JobRun> runs;
+    for (const scripts::JobPtr& job : jobs) runs.push_back({*job, kNever});
+    done(scripts::run_jobs(runs, *this, controls, [] {}).finished);
+  }
+  /// Such a watch never starts.
+  api::Cancel watch(const auth::LoginPtr& /*login*/, client::WatchSpec /*spec*/,
+                    std::shared_ptr<api::ReplySink> /*sink*/) override {
+    return [] {};
   }
 
   machine::Outcome submit(node::Ask content) override {

@@ -146,7 +146,7 @@ TEST_F(Sessions, TheTableTellsNamesAndSubcommands) {
   EXPECT_EQ(say("COMMAND GETKEYS SEQ.BATCH 2 a 1 b 1 KEY k"), "[a b]");
   EXPECT_THAT(say("COMMAND INFO client|list"), StartsWith("[[client|list :-2 "));
   EXPECT_THAT(say("COMMAND INFO config"), HasSubstr("[[config|get :-3 "));
-  EXPECT_EQ(say("COMMAND LIST FILTERBY PATTERN config*"), "[config config|get config|resetstat]");
+  EXPECT_EQ(say("COMMAND LIST FILTERBY PATTERN config*"), "[config config|get config|set config|resetstat]");
   EXPECT_THAT(say("COMMAND"), StartsWith("[[incr :-2 "));
 }
 

@@ -59,6 +59,7 @@ void Connection::close() {
   if (phase_ == Phase::Closed) return;
   phase_ = Phase::Closed;
   session_->responder().close();
+  session_->resume();
   request_memory_.reset();
   response_memory_.reset();
   stream_.close();
@@ -190,6 +191,7 @@ void Connection::work(const Line& line) {
   if (session_->responder().is_closing()) progress_ = Progress::Closing;
   flush();
   if (phase_ != Phase::Open) return;
+  session_->resume();
   if (progress_ == Progress::NeedsAnswers) {
     heard_at_ = surroundings_.now;
     consume();
@@ -243,7 +245,7 @@ void Connection::discard() {
 
 /// Else some idle clients could keep the budget of all used up for ever.
 void Connection::look_after_idle(Duration idle) {
-  if (idle > surroundings_.patience.idle) return close();
+  if (idle > surroundings_.patience.idle && !session_->subscriptions().follows_keys()) return close();
   if (idle > surroundings_.patience.unread) {
     session_->transactions().drop_large_transaction();
     account();

@@ -6,8 +6,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "core/client/watch_selection.h"
 #include "core/node/effects.h"
+#include "real/api/call.h"
 #include "real/auth/access.h"
 #include "real/host/edge.h"
 #include "real/host/waiters.h"
@@ -31,23 +34,26 @@ class NodeSide {
   virtual bool can_serve() const = 0;
   /// Whether requests may use the key/value store and span groups (feature level 2).
   virtual bool has_store() const = 0;
+  /// The highest that requests may use.
+  virtual FeatureLevel feature_level() const = 0;
   /// The length of a key's value in the local replica, which may lag; none without a replica.
   virtual std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const = 0;
   /// Whether a GET of the key may share a request with others: the cluster allows that, and by the local
   /// replica it would wait neither for a transaction nor for the disk.
   virtual bool reads_at_once(GroupId group, std::string_view key) const = 0;
   virtual scripts::Runner& script_runner() = 0;
-  /// `done` is called on the loop's thread.
-  virtual void run_script(scripts::Job job, scripts::Runner::Done done) = 0;
+  /// As scripts::Submission. `done` is called on the loop's thread.
+  virtual void run_scripts(const api::CallContext& context, std::vector<scripts::JobPtr> jobs,
+                           scripts::Runner::Done done) = 0;
+  /// Writes WatchReply messages to `sink`, on any thread, for as long as the login is valid. It does not
+  /// check the right to read the keys.
+  virtual api::Cancel watch(const auth::LoginPtr& login, client::WatchSpec spec,
+                            std::shared_ptr<api::ReplySink> sink) = 0;
 
   // A node without access control needs none of these.
   virtual auth::Access* access() { return nullptr; }
   /// Runs `task` later on the loop's thread. Thread-safe.
   virtual void post(const std::function<void()>& /*task*/) {}
-  virtual void run_script_as(const auth::LoginPtr& /*login*/, const Caller& /*caller*/, scripts::Job job,
-                             scripts::Runner::Done done) {
-    run_script(std::move(job), std::move(done));
-  }
 
  protected:
   ~NodeSide() = default;

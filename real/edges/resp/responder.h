@@ -43,6 +43,10 @@ class Responder : public std::enable_shared_from_this<Responder> {
   /// Requires that nothing is pending.
   void select(Database database) { database_ = database; }
 
+  /// The name of the latest command that took the general path. Static.
+  std::string_view command() const { return command_; }
+  void set_command(std::string_view name) { command_ = name; }
+
   /// Adds a response that is known now: `write(std::string&)` appends it.
   template <class Write>
   void say(const Write& write) {
@@ -155,6 +159,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
   AnswerNumber last_asked_ = 0;
   Protocol protocol_ = Protocol::Resp2;
   Database database_;
+  std::string_view command_;
   bool wants_redirect_ = false;
   bool is_repeating_gets_ = false;
   bool is_subscribed_ = false;

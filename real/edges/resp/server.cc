@@ -75,21 +75,29 @@ void Server::change(const Settings& settings) {
 
 scripts::Runner& Server::script_runner() { return gateway_.script_runner(); }
 
-void Server::run_script(scripts::Job job, scripts::Runner::Done done) {
-  run_script_as(nullptr, {}, std::move(job), std::move(done));
+FeatureLevel Server::feature_level() const {
+  FeatureLevel level = kSupportedLevel;
+  while (level > kBaseLevel && !host_.serves_level(level)) --level;
+  return level;
 }
 
 auth::Access* Server::access() { return &gateway_.access(); }
 
 void Server::post(const std::function<void()>& task) { boost::asio::post(loop_, task); }
 
-void Server::run_script_as(const auth::LoginPtr& login, const Caller& caller, scripts::Job job,
-                           scripts::Runner::Done done) {
-  gateway_.run_script({.login = login, .client_address = caller.address}, std::move(job),
-                      [loop = loop_, done = std::move(done)](scripts::JobResult result) {
-                        boost::asio::post(
-                            loop, [done, result = std::move(result)]() mutable { done(std::move(result)); });
-                      });
+void Server::run_scripts(const api::CallContext& context, std::vector<scripts::JobPtr> jobs,
+                         scripts::Runner::Done done) {
+  gateway_.run_scripts(context, std::move(jobs),
+                       [loop = loop_, done = std::move(done)](std::vector<scripts::FinishedJob> finished) {
+                         boost::asio::post(loop, [done, finished = std::move(finished)]() mutable {
+                           done(std::move(finished));
+                         });
+                       });
+}
+
+api::Cancel Server::watch(const auth::LoginPtr& login, client::WatchSpec spec,
+                          std::shared_ptr<api::ReplySink> sink) {
+  return gateway_.watch_as_any_user({.login = login}, std::move(spec), std::move(sink));
 }
 
 void Server::on_accepted(tls::Stream stream, ConnectionTable& table) {

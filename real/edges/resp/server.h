@@ -73,12 +73,14 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   std::string address_of(NodeId member) const override { return host_.client_addresses(member).resp; }
   bool can_serve() const override { return host_.meter().can_serve(read_monotonic()); }
   bool has_store() const override { return has_store_; }
+  FeatureLevel feature_level() const override;
   std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const override;
   bool reads_at_once(GroupId group, std::string_view key) const override;
   scripts::Runner& script_runner() override;
-  void run_script(scripts::Job job, scripts::Runner::Done done) override;
-  void run_script_as(const auth::LoginPtr& login, const Caller& caller, scripts::Job job,
-                     scripts::Runner::Done done) override;
+  void run_scripts(const api::CallContext& context, std::vector<scripts::JobPtr> jobs,
+                   scripts::Runner::Done done) override;
+  api::Cancel watch(const auth::LoginPtr& login, client::WatchSpec spec,
+                    std::shared_ptr<api::ReplySink> sink) override;
   auth::Access* access() override;
   void post(const std::function<void()>& task) override;
 

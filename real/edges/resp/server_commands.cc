@@ -17,6 +17,7 @@
 #include "real/redis/command_answers.h"
 #include "real/redis/commands.h"
 #include "real/redis/key_replies.h"
+#include "real/redis/keyspace_channels.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -71,6 +72,11 @@ bool ServerCommands::info(const Command& command) {
 
 bool ServerCommands::config(const Command& command) {
   if (is_word(command[1], "RESETSTAT")) return responder_.say_ok();
+  if (is_word(command[1], "SET") && command.size() == 4 && is_word(command[2], "NOTIFY-KEYSPACE-EVENTS")) {
+    // Programs set it before they subscribe. Notifications are always on for whoever does.
+    const std::string refusal = check_event_classes(command[3]);
+    return refusal.empty() ? responder_.say_ok() : responder_.say_error(refusal);
+  }
   if (!is_word(command[1], "GET")) {
     return responder_.say_error(
         "ERR only CONFIG GET is supported; configure a node with flags or its configuration file");
@@ -78,19 +84,19 @@ bool ServerCommands::config(const Command& command) {
   const std::string timeout = std::to_string(asks_.clients().idle_max().ns / seconds(1).ns);
   const std::string databases = std::to_string(asks_.redirects() ? 1 : kDatabaseCount);
   // Every answer is durable, and there are no snapshots in the foreground.
-  const std::array settings =
-      std::to_array<std::pair<std::string_view, std::string_view>>({{"save", ""},
-                                                                    {"appendonly", "yes"},
-                                                                    {"appendfsync", "always"},
-                                                                    {"databases", databases},
-                                                                    {"maxmemory", "0"},
-                                                                    {"timeout", timeout},
-                                                                    {"maxmemory-policy", "noeviction"},
-                                                                    {"cluster-enabled", "yes"},
-                                                                    {"requirepass", ""},
-                                                                    {"tcp-keepalive", "60"},
-                                                                    {"notify-keyspace-events", ""},
-                                                                    {"lfu-decay-time", "1"}});
+  const std::array settings = std::to_array<std::pair<std::string_view, std::string_view>>(
+      {{"save", ""},
+       {"appendonly", "yes"},
+       {"appendfsync", "always"},
+       {"databases", databases},
+       {"maxmemory", "0"},
+       {"timeout", timeout},
+       {"maxmemory-policy", "noeviction"},
+       {"cluster-enabled", "yes"},
+       {"requirepass", ""},
+       {"tcp-keepalive", "60"},
+       {"notify-keyspace-events", asks_.has_store() ? kKeyspaceEventClasses : ""},
+       {"lfu-decay-time", "1"}});
   std::string found;
   std::size_t count = 0;
   for (const auto& [setting, value] : settings) {

@@ -59,9 +59,15 @@ Consumed Session::consume(std::string_view bytes) {
     consumed = {consumed.bytes + one.bytes, one.progress};
     if (one.bytes == 0) break;
   }
+  resume();
   if (responder_->is_closing()) consumed.progress = Progress::Closing;
   if (consumed.progress == Progress::NeedsBytes) responder_->access().end_batch();
   return consumed;
+}
+
+void Session::resume() {
+  scripts_.queue().run();
+  subscriptions_.deliver();
 }
 
 Consumed Session::take(std::string_view bytes) {
@@ -80,6 +86,7 @@ Consumed Session::take(std::string_view bytes) {
   if (parsed.state == ParseState::Malformed) refuse(parsed.problem);
   if (parsed.state != ParseState::Complete) return {};
   if (command.size() == 0) return {parsed.consumed};
+  if (!scripts_.queue().empty() && !scripts_.may_follow(command)) return kNotNow;
   has_long_command_ = parsed.consumed > kLongCommandBytes;
   pipeline_.begin_command(bytes.substr(parsed.consumed, kBiteBytes));
   if ((has_long_command_ && responder_->pending_count() > 0) || !run(command)) return kNotNow;
@@ -151,6 +158,7 @@ bool Session::run(const Command& command) {
   if (facts == nullptr) return transactions_.complain(unknown_command(name));
   if (!facts->takes(command.size())) return transactions_.complain(wrong_arity(*facts));
   client_.last_command = facts->name;
+  responder_->set_command(facts->name);
   if (!access.is_open() && !facts->has_flag("no_auth")) {
     const ClientAccess::Admission admission = access.admit(command, *facts);
     if (admission.must_wait) return false;

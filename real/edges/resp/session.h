@@ -45,6 +45,8 @@ class Session {
 
   /// Takes commands from the beginning of `bytes` as far as it can now, and begins none behind a bite.
   Consumed consume(std::string_view bytes);
+  /// Goes on with work that waits for neither bytes nor answers. Call it whenever the owner was touched.
+  void resume();
   /// There is no room for the rest of the command that `bytes` begin: it is refused, and will be skipped.
   void refuse_for_room(std::string_view bytes);
   /// Tells of another leader, if the client has subscribed to that; each text is a message.
@@ -55,12 +57,15 @@ class Session {
   Responder& responder() { return *responder_; }
   Turn& turn() { return turn_; }
   TransactionCommands& transactions() { return transactions_; }
+  const Subscriptions& subscriptions() const { return subscriptions_; }
   const Pipeline& pipeline() const { return pipeline_; }
 
   /// Commands whose answers are not yet in the output.
   std::size_t waiting_count() const { return responder_->answers().waiting_count(); }
   /// Beside the output: queued commands, and answers that wait for others.
-  std::size_t request_bytes() const { return subscriptions_.held_bytes() + transactions_.held_bytes(); }
+  std::size_t request_bytes() const {
+    return subscriptions_.held_bytes() + transactions_.held_bytes() + scripts_.queue().held_bytes();
+  }
   std::size_t response_bytes() const { return responder_->answers().waiting_bytes(); }
   std::size_t held_bytes() const { return request_bytes() + response_bytes(); }
   ClientFacts facts() const;
@@ -88,7 +93,7 @@ class Session {
   Pipeline pipeline_{asks_, *responder_};
   ScriptCommands scripts_{asks_, *responder_, pipeline_};
   TransactionCommands transactions_{asks_, *responder_, pipeline_, scripts_};
-  Subscriptions subscriptions_{*responder_, asks_.budget()};
+  Subscriptions subscriptions_{*responder_, asks_};
   ServerCommands server_{asks_, *responder_, pipeline_};
   /// Fewer bytes hold no whole command.
   std::size_t wanted_bytes_ = 0;

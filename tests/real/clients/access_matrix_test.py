@@ -130,6 +130,7 @@ COMMANDS = {
     "admin": "client list, client kill ID 999999, script flush, script kill, config resetstat, slowlog reset",
     "user": "seq.redirect OFF, discard, unwatch, evalsha 0 0, evalsha_ro 0 0, script load return, script exists 0,"
             "ping, echo x, hello, select 0, subscribe x, psubscribe x, unsubscribe, punsubscribe, info, config get x,"
+            "config set notify-keyspace-events KEA,"
             "time, role, readonly, readwrite, asking, client setname x, client getname, client id, client info,"
             "client setinfo lib-name x, client no-evict ON, client no-touch ON, client tracking OFF,"
             "client caching NO, client trackinginfo, client getredir, client help, command count, command list,"
