@@ -22,6 +22,7 @@ pawl_library(pawl_real_cli certs.cc command.cc flags.cc groups.cc lock_command.c
                   PkgConfig::libedit absl::strings absl::time absl::int128 pawl_real_duration pawl_real_backup_replay pawl_resume OpenSSL::Crypto)
 pawl_cold_library(pawl_real_cli)
 # It handles every key, so it is optimised. It uses the CLI's output and login in turn.
-pawl_library(pawl_real_etcd_import etcd/change_feed.cc etcd/command.cc etcd/copier.cc etcd/size_check.cc etcd/source.cc etcd/target.cc
+pawl_library(pawl_real_etcd_import etcd/change_feed.cc etcd/command.cc etcd/copier.cc etcd/page_planner.cc etcd/size_check.cc
+             etcd/source.cc etcd/target.cc
              LIBS pawl_real_cli pawl_real_etcd_keys)
 pawl_program(pawl pawl.cc LIBS pawl_sanitizer pawl_real_cli)

@@ -77,21 +77,22 @@ void Copier::stage(const std::vector<const pb::KeyValue*>& entries) {
                                                            : target_.stage(*entry);
 }
 
-std::optional<std::string> Copier::reconcile(const std::string& start, const pb::RangeResponse& page) {
+std::optional<std::string> Copier::reconcile(const std::string& start, const Page& page) {
   target_.flush();
   std::optional<std::string> different;
   std::vector<const pb::KeyValue*> missing;
-  auto theirs = page.kvs().begin();
-  target_.for_each_key(start, next_start(page), [&](const store::KeyValue& ours) {
-    for (; theirs != page.kvs().end() && theirs->key() < ours.key; ++theirs) missing.push_back(&*theirs);
-    if (theirs == page.kvs().end() || theirs->key() != ours.key) {
+  auto theirs = page.response.kvs().begin();
+  target_.for_each_key(start, page.next, [&](const store::KeyValue& ours) {
+    for (; theirs != page.response.kvs().end() && theirs->key() < ours.key; ++theirs)
+      missing.push_back(&*theirs);
+    if (theirs == page.response.kvs().end() || theirs->key() != ours.key) {
       different = ours.key;
       return target_.stage_deletion(ours.key);
     }
     if (!is_same(*theirs, ours)) missing.push_back(&*theirs);
     ++theirs;
   });
-  for (; theirs != page.kvs().end(); ++theirs) missing.push_back(&*theirs);
+  for (; theirs != page.response.kvs().end(); ++theirs) missing.push_back(&*theirs);
   stage(missing);
   if (!missing.empty()) different = missing.front()->key();
   return different;
@@ -131,11 +132,11 @@ void Copier::copy_pages() {
   for (std::uint64_t copied = 0; next_key_;) {
     apply_changes({});
     if (next_key_->empty()) copied = 0;
-    const pb::RangeResponse page = *source_.page(*next_key_, 0);
-    line_.show("copied {} of {} keys", copied, copied + static_cast<std::uint64_t>(page.count()));
-    copied += static_cast<std::uint64_t>(page.kvs_size());
+    const Page page = *source_.page(*next_key_, 0);
+    line_.show("copied {} of {} keys", copied, copied + page.keys_left);
+    copied += static_cast<std::uint64_t>(page.response.kvs_size());
     reconcile(*next_key_, page);
-    next_key_ = next_start(page);
+    next_key_ = page.next;
     if (next_key_->empty()) next_key_.reset();
     save_progress();
   }
@@ -185,19 +186,19 @@ std::optional<std::string> Copier::compare() {
   std::optional<std::string> difference;
   std::uint64_t keys = 0;
   for (std::string start;;) {
-    const std::optional<pb::RangeResponse> page = source_.page(start, applied_);
+    const std::optional<Page> page = source_.page(start, applied_);
     if (!page) {
       // What was compared so far stays equal by the changes.
       catch_up();
       continue;
     }
-    line_.show("compared {} of {} keys", keys, keys + static_cast<std::uint64_t>(page->count()));
-    keys += static_cast<std::uint64_t>(page->kvs_size());
-    for (const pb::KeyValue& entry : page->kvs())
+    line_.show("compared {} of {} keys", keys, keys + page->keys_left);
+    keys += static_cast<std::uint64_t>(page->response.kvs_size());
+    for (const pb::KeyValue& entry : page->response.kvs())
       if (const std::string problem = size_problem(entry); !problem.empty())
         throw Failure{{ErrorCode::InvalidArgument, problem}};
     if (auto different = reconcile(start, *page)) difference = std::move(different);
-    start = next_start(*page);
+    start = page->next;
     if (start.empty()) return difference;
   }
 }

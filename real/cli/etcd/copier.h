@@ -43,7 +43,7 @@ class Copier {
   bool apply_changes(Duration patience);
   void apply(const pb::WatchResponse& response);
   /// Stages what pawl needs to equal the page, and returns a key that differed.
-  std::optional<std::string> reconcile(const std::string& start, const pb::RangeResponse& page);
+  std::optional<std::string> reconcile(const std::string& start, const Page& page);
   void stage(const std::vector<const pb::KeyValue*>& entries);
   void stage_leases(std::span<const std::int64_t> ids);
   void drop_ended_leases(const std::vector<std::int64_t>& current);

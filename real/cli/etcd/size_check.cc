@@ -61,10 +61,9 @@ Sizes check_sizes(Source& source, const Flags& flags, std::uint64_t imported_byt
   ProgressLine line;
   std::string start;
   do {
-    const pb::RangeResponse page = *source.page(start, 0);
-    line.show("checked the sizes of {} of {} keys", sizes.keys,
-              sizes.keys + static_cast<std::uint64_t>(page.count()));
-    for (const pb::KeyValue& entry : page.kvs()) {
+    const Page page = *source.page(start, 0);
+    line.show("checked the sizes of {} of {} keys", sizes.keys, sizes.keys + page.keys_left);
+    for (const pb::KeyValue& entry : page.response.kvs()) {
       const std::size_t size = entry.value().size();
       ++sizes.keys;
       sizes.payload_bytes += entry.key().size() + size;
@@ -73,7 +72,7 @@ Sizes check_sizes(Source& source, const Flags& flags, std::uint64_t imported_byt
       if (std::string problem = size_problem(entry); !problem.empty() && ++too_large <= kProblemsShownMax)
         problems.push_back(std::move(problem));
     }
-    start = next_start(page);
+    start = page.next;
   } while (!start.empty());
   if (too_large > kProblemsShownMax)
     problems.push_back(fmt::format("{} more keys are too large", too_large - kProblemsShownMax));

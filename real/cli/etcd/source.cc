@@ -6,7 +6,6 @@
 #include <grpcpp/security/credentials.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <deque>
 #include <fstream>
@@ -20,8 +19,6 @@
 namespace pawl::real::cli::etcd_import {
 namespace {
 
-constexpr std::int64_t kPageBytes = 4 << 20;
-constexpr std::int64_t kPageKeysMax = 10'000;
 constexpr int kMessageBytesMax = 128 << 20;
 constexpr Duration kAttemptTimeout = seconds(20);
 constexpr std::size_t kConcurrentCalls = 128;
@@ -43,7 +40,7 @@ std::shared_ptr<grpc::Channel> connect_to(const std::string& endpoint, const Etc
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // etcd closes a connection that pings more often than every five seconds.
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
-  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kPageBytes);
+  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, PagePlanner::kPageBytes);
   const auto credentials = !command.uses_tls
                                ? grpc::InsecureChannelCredentials()
                                : grpc::SslCredentials({.pem_root_certs = read_pem(command.tls.ca),
@@ -123,14 +120,16 @@ grpc::Status Source::log_in(Duration timeout) {
 }
 
 grpc::Status Source::call(const char* method, std::span<const Exchange> calls,
-                          std::span<const grpc::StatusCode> expected) {
+                          const std::function<bool(const grpc::Status&)>& is_expected) {
   const Instant deadline = read_monotonic() + patience_;
   const Duration timeout =
       has_responded_ ? kAttemptTimeout : nanoseconds(patience_.ns / std::ssize(channels_));
   while (true) {
     grpc::Status status = token_ || user_.empty() ? grpc::Status() : log_in(timeout);
+    const Instant began_at = read_monotonic();
     if (status.ok()) status = attempt(method, calls, timeout);
-    if (status.ok() || (!is_temporary(status) && std::ranges::count(expected, status.error_code()) != 0)) {
+    attempt_time_ = read_monotonic() - began_at;
+    if (status.ok() || (is_expected && is_expected(status))) {
       has_responded_ = true;
       patience_ = std::max(patience_, kOutageMax);
       return status;
@@ -159,26 +158,25 @@ Source::Header Source::header() {
   return {response.header().cluster_id(), etcd::revision_of(response)};
 }
 
-std::optional<pb::RangeResponse> Source::page(const std::string& start, std::uint64_t revision) {
+std::optional<Page> Source::page(const std::string& start, std::uint64_t revision) {
   pb::RangeRequest request;
-  request.set_key(start.empty() ? std::string(1, '\0') : start);
-  request.set_range_end(std::string(1, '\0'));
   request.set_revision(etcd::as_signed(revision));
-  constexpr std::array kExpected{grpc::OUT_OF_RANGE, grpc::RESOURCE_EXHAUSTED};
-  for (pb::RangeResponse response;; page_keys_ = std::max<std::int64_t>(page_keys_ / 16, 1)) {
-    request.set_limit(page_keys_);
-    const grpc::Status status = call("/etcdserverpb.KV/Range", {{{&request, &response}}},
-                                     std::span(kExpected).first(page_keys_ == 1 ? 1 : 2));
+  const auto is_expected = [&](const grpc::Status& status) {
+    const bool is_too_large = status.error_code() == grpc::RESOURCE_EXHAUSTED && !is_temporary(status);
+    const bool is_too_slow = status.error_code() == grpc::DEADLINE_EXCEEDED && has_responded_;
+    return status.error_code() == grpc::OUT_OF_RANGE || ((is_too_large || is_too_slow) && planner_.shrink());
+  };
+  while (true) {
+    planner_.plan(start, request);
+    pb::RangeResponse response;
+    const grpc::Status status = call("/etcdserverpb.KV/Range", {{{&request, &response}}}, is_expected);
+    if (status.ok()) return planner_.finish(std::move(response), attempt_time_);
     if (status.error_code() == grpc::OUT_OF_RANGE) {
       if (revision != 0 && status.error_message().contains("compacted")) return std::nullopt;
       throw Failure{{ErrorCode::Conflict, "etcd has lost revisions that it had: " + status.error_message()}};
     }
-    if (!status.ok()) continue;
-    const auto bytes = static_cast<std::int64_t>(response.ByteSizeLong());
-    if (response.more())
-      page_keys_ = std::clamp<std::int64_t>(kPageBytes * response.kvs_size() / (bytes + 1), 1,
-                                            std::min(4 * page_keys_, kPageKeysMax));
-    return response;
+    // The member may be silent instead of slow.
+    if (status.error_code() == grpc::DEADLINE_EXCEEDED) use_next_endpoint();
   }
 }
 

@@ -5,6 +5,7 @@
 #include <grpcpp/client_context.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -12,7 +13,7 @@
 #include <vector>
 
 #include "real/cli/etcd/command.h"
-#include "real/cli/etcd/support.h"
+#include "real/cli/etcd/page_planner.h"
 
 namespace pawl::real::cli::etcd_import {
 
@@ -27,9 +28,9 @@ class Source {
   };
   Header header();
 
-  /// The keys from `start` on, as many as make a few megabytes. Revision 0 is the current one. None if the
+  /// The keys from `start` on, as many as PagePlanner chooses. Revision 0 is the current one. None if the
   /// revision is compacted.
-  std::optional<pb::RangeResponse> page(const std::string& start, std::uint64_t revision);
+  std::optional<Page> page(const std::string& start, std::uint64_t revision);
   /// In ascending order.
   std::vector<std::int64_t> lease_ids();
   /// The granted TTLs in seconds; 0 for a lease that has ended.
@@ -49,9 +50,9 @@ class Source {
 
   /// Makes the calls at once, and returns the first error.
   grpc::Status attempt(const char* method, std::span<const Exchange> calls, Duration timeout) const;
-  /// Returns an error only if it is one of `expected`.
+  /// Returns an error only if `is_expected`, which must not accept one for ever while etcd is away.
   grpc::Status call(const char* method, std::span<const Exchange> calls,
-                    std::span<const grpc::StatusCode> expected = {});
+                    const std::function<bool(const grpc::Status&)>& is_expected = nullptr);
   grpc::Status log_in(Duration timeout);
 
   std::vector<std::string> endpoints_;
@@ -64,12 +65,9 @@ class Source {
   std::string password_;
   /// None until a login has been tried; empty if etcd needs none.
   std::optional<std::string> token_;
-  std::int64_t page_keys_ = 8;
+  PagePlanner planner_;
+  /// Of the latest attempt.
+  Duration attempt_time_;
 };
-
-/// The first key of the next page; empty after the last.
-inline std::string next_start(const pb::RangeResponse& page) {
-  return page.more() && !page.kvs().empty() ? page.kvs().rbegin()->key() + '\0' : "";
-}
 
 }  // namespace pawl::real::cli::etcd_import

@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kStepBytes = 1U << 20U;
 constexpr std::size_t kItemOverheadBytes = 256;
 constexpr std::uint32_t kScanKeys = 10'000;
+constexpr std::size_t kTimersPerRequest = 500;
 
 template <class Reply>
 const Reply& reply_of(const machine::Answer& answer) {
@@ -28,6 +29,13 @@ machine::Answer Target::call(client::Content content) {
   if (!outcome) throw Failure{std::move(outcome.error())};
   patience_ = std::max(patience_, kOutageMax);
   return *std::move(outcome);
+}
+
+std::optional<machine::Answer> Target::write(machine::Operation operation) try {
+  return call(machine::Request{session_.make_key(), std::move(operation)});
+} catch (const Failure& failure) {
+  if (failure.error.code != ErrorCode::AlreadyDone) throw;
+  return std::nullopt;
 }
 
 store::SpaceReply Target::describe() {
@@ -79,10 +87,10 @@ store::ImportReply Target::send(store::ImportRequest step) try {
 }
 
 std::string Target::begin() {
-  // The response is too long for an idempotency record, and a repetition only takes over once more.
-  const store::ImportRequest first{etcd::kSpace};
-  const auto reply =
-      reply_of<store::ImportReply>(call(machine::Request{std::nullopt, store::operation({first})}));
+  // The response can be too long for an idempotency record. Another request only takes over once more.
+  std::optional<machine::Answer> answer;
+  while (!answer) answer = write(store::operation({store::ImportRequest{etcd::kSpace}}));
+  const auto reply = reply_of<store::ImportReply>(*answer);
   step_ = reply.step;
   revision_ = reply.revision;
   return progress_ = reply.progress;
@@ -130,21 +138,26 @@ void Target::flush() {
   if (std::exchange(staged_bytes_, 0) != 0) send(std::move(step));
 }
 
+std::uint64_t Target::start_timers(std::int64_t extra_seconds) {
+  std::uint64_t count = 0;
+  machine::Transaction timers;
+  const auto send_timers = [&] {
+    if (!timers.steps.empty()) write(std::exchange(timers, {}));
+  };
+  for_each_lease([&](const etcd::Lease& lease) {
+    ++count;
+    if (lease.has_timer()) timers.steps.emplace_back(store::operation({lease.timer(extra_seconds)}));
+    if (timers.steps.size() == kTimersPerRequest) send_timers();
+  });
+  send_timers();
+  return count;
+}
+
 std::uint64_t Target::finish(std::uint64_t revision) {
   flush();
-  std::uint64_t count = 0;
-  const auto start_timers = [&](std::int64_t extra_seconds) {
-    count = 0;
-    for_each_lease([&](const etcd::Lease& lease) {
-      ++count;
-      if (lease.has_timer())
-        call(machine::Request{std::nullopt, store::operation({lease.timer(extra_seconds)})});
-    });
-  };
   // Timers lie in another space. The first ones last long enough even if this program ends with the import.
   constexpr std::int64_t kFinishSecondsMax = 3600;
-  start_timers(kFinishSecondsMax);
-  const std::uint64_t imported = count;
+  const std::uint64_t imported = start_timers(kFinishSecondsMax);
   send({.finish_at = revision});
   start_timers(0);
   return imported;

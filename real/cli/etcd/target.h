@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "real/cli/etcd/support.h"
@@ -42,6 +43,10 @@ class Target {
 
  private:
   machine::Answer call(client::Content content);
+  /// With an idempotency key. None if it has taken effect, but its response is lost.
+  std::optional<machine::Answer> write(machine::Operation operation);
+  /// Of the leases that need one. Returns the number of all leases.
+  std::uint64_t start_timers(std::int64_t extra_seconds);
   store::ImportReply send(store::ImportRequest step);
   void make_room(std::size_t bytes);
 
