@@ -31,6 +31,8 @@ void write_slow_request(const SlowRequest& request, v1::SlowRequest& out) {
   out.set_user(escape_name(request.label.caller->user));
   out.set_client(request.label.caller->address);
   out.set_operation(std::string(request.label.operation));
+  out.set_command(std::string(request.label.command));
+  out.set_large(request.label.is_large);
   out.set_space(escape_name(request.label.space));
   out.set_name(escape_name(request.label.name));
   out.set_outcome(std::string(request.outcome));

@@ -30,6 +30,7 @@ struct CallContext {
   /// As in Caller.
   std::string client_address{};
   node::ConnectionId pipeline = node::kNoPipeline;
+  std::string_view command{};
 };
 
 inline auth::LoginPtr login_of(const CallContext& context) {

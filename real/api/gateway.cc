@@ -86,7 +86,8 @@ void Gateway::submit(const CallContext& context, wire::ApiAsk ask, std::function
   const bool is_open = access_.is_open() && !(context.login && context.login->is_busy());
   const auth::LoginPtr login = is_open ? nullptr : login_of(context);
   auto proceed = [this, for_stream, login, ask = std::move(ask), done = std::move(done),
-                  deadline = context.deadline, caller = Caller{context.client_address, "", context.pipeline}](
+                  deadline = context.deadline,
+                  caller = Caller{context.client_address, "", context.pipeline, context.command}](
                      const auth::Identity& identity) mutable {
     if (identity && lists_spaces(ask.content))
       return list_spaces(*this, *identity, deadline, ask.content, std::move(done));
@@ -129,14 +130,29 @@ Cancel Gateway::watch(const CallContext& context, client::WatchSpec spec, std::s
   const Rule may_read = [spec](const auth::User* user) {
     return auth::decide(user, auth::Right::Read, {spec.space, spec.key, spec.prefix, spec.start, spec.end});
   };
-  return guard(context, may_read, std::move(sink),
-               [this, spec = std::move(spec)](std::shared_ptr<ReplySink> guarded) {
-                 return worker_->watches.start(spec, std::move(guarded));
-               });
+  return guard(context, may_read, std::move(sink), watch_starter(std::move(spec)));
 }
 
-void Gateway::run_script(const CallContext& context, scripts::Job job, scripts::Runner::Done done) {
-  script_runner_.submit(std::move(job), script_backend(*this, context), std::move(done));
+Cancel Gateway::watch_as_any_user(const CallContext& context, client::WatchSpec spec,
+                                  std::shared_ptr<ReplySink> sink) {
+  return guard(context, auth::require_user, std::move(sink), watch_starter(std::move(spec)));
+}
+
+Gateway::StartStream Gateway::watch_starter(client::WatchSpec spec) {
+  return [this, spec = std::move(spec)](std::shared_ptr<ReplySink> guarded) {
+    return worker_->watches.start(spec, std::move(guarded));
+  };
+}
+
+void Gateway::run_scripts(const CallContext& context, std::vector<scripts::JobPtr> jobs,
+                          scripts::Runner::Done done) {
+  // Its requests are authenticated once, and the slow log learns the user from that.
+  const CallContext shared = with_login(context);
+  auto report = [this, shared, jobs, done = std::move(done)](std::vector<scripts::FinishedJob> finished) {
+    log_slow_scripts(*this, shared, jobs, finished);
+    done(std::move(finished));
+  };
+  script_runner_.submit({std::move(jobs), script_backend(*this, shared), std::move(report)});
 }
 
 void Gateway::run_after(Duration delay, std::function<void()> task) {

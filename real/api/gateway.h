@@ -65,14 +65,19 @@ class Gateway {
 
   /// Writes WatchReply messages to `sink`.
   Cancel watch(const CallContext& context, client::WatchSpec spec, std::shared_ptr<ReplySink> sink);
-  /// The job's reads and its commit go through submit(), with `context`.
-  void run_script(const CallContext& context, scripts::Job job, scripts::Runner::Done done);
+  /// The same for a sink that leaves out the keys which the caller may not read.
+  Cancel watch_as_any_user(const CallContext& context, client::WatchSpec spec,
+                           std::shared_ptr<ReplySink> sink);
+  /// As scripts::Submission. The jobs' reads and their commit go through submit(), with `context`.
+  void run_scripts(const CallContext& context, std::vector<scripts::JobPtr> jobs, scripts::Runner::Done done);
   scripts::Runner& script_runner() { return script_runner_; }
   /// Runs `task` on the gateway's thread.
   void run_after(Duration delay, std::function<void()> task);
 
  private:
   struct Worker;
+
+  StartStream watch_starter(client::WatchSpec spec);
 
   backup::Source* backups_ = nullptr;
   std::atomic<Edge*> edge_ = nullptr;

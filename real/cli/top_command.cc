@@ -8,12 +8,14 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "core/wire/activity.pb.h"
 #include "real/cli/member_calls.h"
 #include "real/cli/output.h"
+#include "real/host/slow_log.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -52,7 +54,9 @@ struct NodeSlowRequest {
 
 nlohmann::ordered_json newest_slow_requests(std::vector<NodeSlowRequest> all, std::size_t count) {
   std::ranges::sort(all, std::greater{}, [](const NodeSlowRequest& it) { return it.request.time_ms(); });
-  all.resize(std::min(all.size(), count));
+  keep_varied(all, count, [](const NodeSlowRequest& it) {
+    return std::tuple(it.request.operation(), it.request.command(), it.request.large());
+  });
   auto list = nlohmann::ordered_json::array();
   for (const auto& [node, it] : all)
     list.push_back({{"time", absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(it.time_ms()),
@@ -68,7 +72,9 @@ nlohmann::ordered_json newest_slow_requests(std::vector<NodeSlowRequest> all, st
                     {"queued_us", it.queued_us()},
                     {"computing_us", it.computing_us()},
                     {"disk_us", it.disk_us()},
-                    {"waiting_us", it.waiting_us()}});
+                    {"waiting_us", it.waiting_us()},
+                    {"command", it.command()},
+                    {"large", it.large()}});
   return list;
 }
 
@@ -100,11 +106,12 @@ std::string top_text(const nlohmann::ordered_json& report) {
       return fmt::format("{:.1f}", item.at(name).get<double>() / 1000);
     };
     const std::string user = field("user").empty() ? "" : " by " + field("user");
+    const std::string command = field("command").empty() ? "" : " (" + field("command") + ")";
     text += fmt::format(
         kRow, field("time"), item.at("node").get<std::uint64_t>(), in_ms("total_us"), in_ms("queued_us"),
         in_ms("computing_us"), in_ms("disk_us"), in_ms("waiting_us"),
-        fmt::format("{} {}{} from {}: {}", field("operation"), subject_text(item, "name", "(none)"), user,
-                    field("client"), field("outcome")));
+        fmt::format("{} {}{} from {}: {}{}", field("operation"), subject_text(item, "name", "(none)"), user,
+                    field("client"), field("outcome"), command));
   }
   return text;
 }

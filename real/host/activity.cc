@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 #include <utility>
+
+#include "real/host/slow_log.h"
 
 namespace pawl::real {
 namespace {
@@ -17,6 +20,15 @@ void hide_from(const Visibility& visibility, RequestLabel& label) {
   if (visibility.shows_name(label.space, label.name)) return;
   label.space.clear();
   label.name = Activity::kHidden;
+}
+
+auto kind_of(const SlowRequest& request) {
+  return std::tuple(request.label.operation, request.label.command, request.label.is_large);
+}
+
+/// The spaces of Redis databases have the same prefix as the node's own.
+bool is_internal(std::string_view space) {
+  return space.starts_with("pawl.") && !space.starts_with("pawl.redis.");
 }
 
 std::vector<RequestRate> highest_rates(const RequestCounts& counts, std::size_t limit) {
@@ -54,7 +66,9 @@ void Activity::add_slow_request(SlowRequest request) {
   const std::scoped_lock lock(mutex_);
   request.id = ++slow_count_;
   slow_requests_.push_front(std::move(request));
-  if (slow_requests_.size() > kSlowRequestsMax) slow_requests_.pop_back();
+  // Thousands can arrive at once, so a quarter makes room at a time.
+  if (slow_requests_.size() > kSlowRequestsMax + kSlowRequestsMax / 4)
+    keep_varied(slow_requests_, kSlowRequestsMax, kind_of);
 }
 
 void Activity::clear_slow_requests() {
@@ -66,6 +80,7 @@ std::vector<SlowRequest> Activity::slow_requests(const Visibility& visibility, s
   std::unique_lock lock(mutex_);
   std::vector<SlowRequest> requests(slow_requests_.begin(), slow_requests_.end());
   lock.unlock();
+  keep_varied(requests, kSlowRequestsMax, kind_of);
   requests.resize(std::min(requests.size(), limit));
   for (SlowRequest& request : requests) hide_from(visibility, request.label);
   return requests;
@@ -80,14 +95,15 @@ ActivityReport Activity::report(const Visibility& visibility, std::size_t limit,
       for (const Sample& sample : *window)
         if (now - sample.at < kWindow) samples.push_back(sample);
   }
-  report.slow_requests = slow_requests(visibility, limit);
+  report.slow_requests = slow_requests(visibility, kSlowRequestsMax);
+  keep_varied(report.slow_requests, limit, kind_of);
   RequestCounts names;
   RequestCounts users;
   RequestCounts clients;
   for (auto& [label, at, weight] : samples) {
     hide_from(visibility, label);
     const Caller& caller = *label.caller;
-    if (!label.space.starts_with("pawl.")) names[{label.space, label.name}] += weight;
+    if (!is_internal(label.space)) names[{label.space, label.name}] += weight;
     users[{"", caller.user}] += weight;
     clients[{"", caller.address.substr(0, caller.address.rfind(':'))}] += weight;
   }

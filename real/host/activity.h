@@ -1,7 +1,8 @@
 #pragma once
-// A node's latest slow requests, and samples of all requests, in bounded memory. Only the loop's thread adds
-// to it; any thread may read.
+// A node's latest slow requests, and samples of all requests, in bounded memory. Only the loop's thread
+// counts requests; any thread may do the rest.
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -24,6 +25,10 @@ struct RequestLabel {
   std::string_view operation;
   std::string space;
   std::string name;
+  /// As the client's protocol calls it, if that is not pawl's own. Static.
+  std::string_view command{};
+  /// It has hundreds of steps, or has deleted as many keys.
+  bool is_large = false;
 };
 
 /// core/wire/activity.proto explains the stages.
@@ -76,13 +81,15 @@ class Activity {
 
   /// The label stands for `count` requests. Few calls keep it.
   void count_request(const RequestLabel& label, std::uint64_t count, Instant now);
+  void set_slow_time(Duration time) { slow_ns_ = time.ns; }
+  bool is_slow(Duration time) const { return time.ns >= slow_ns_.load(std::memory_order_relaxed); }
   /// Assigns its ID.
   void add_slow_request(SlowRequest request);
   void clear_slow_requests();
 
   /// The newest first.
   std::vector<SlowRequest> slow_requests(const Visibility& visibility, std::size_t limit) const;
-  /// With at most `limit` entries in each list.
+  /// With at most `limit` entries in each list. The slow requests are chosen as slow_log.h says.
   ActivityReport report(const Visibility& visibility, std::size_t limit, Instant now) const;
 
  private:
@@ -100,6 +107,8 @@ class Activity {
   /// One in so many requests is sampled; a power of two.
   std::uint64_t stride_ = 1;
   Instant window_end_;
+
+  std::atomic<std::int64_t> slow_ns_ = milliseconds(100).ns;
 
   mutable std::mutex mutex_;
   std::vector<Sample> samples_;

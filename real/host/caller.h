@@ -4,6 +4,7 @@
 #include <atomic>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "core/node/ask.h"
 
@@ -15,6 +16,8 @@ struct Caller {
   /// Empty while access control is off.
   std::string user;
   node::ConnectionId pipeline = node::kNoPipeline;
+  /// As in RequestLabel, for a caller that stands for one call.
+  std::string_view command{};
 };
 /// Null for the node's own requests.
 using CallerPtr = std::shared_ptr<const Caller>;

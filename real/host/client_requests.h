@@ -27,9 +27,9 @@ class ClientRequests final : private Asker {
            Origin origin) {
     if (waiter.since != kNever) meter_.asked(content, waiter.requests);
     const ClientRef client = waiters_.add(waiter);
-    if (origin.caller)
-      tracer_.begin(Waiters::slot_of(client), std::move(origin.caller), content, origin.count, waiter.since);
-    asks_.emplace_back(client, std::move(content), when_not_leader, deadline, origin.pipeline);
+    const node::ConnectionId pipeline = origin.pipeline;
+    if (origin.caller) tracer_.begin(Waiters::slot_of(client), std::move(origin), content, waiter.since);
+    asks_.emplace_back(client, std::move(content), when_not_leader, deadline, pipeline);
   }
   /// Asks for them in order, as far as this turn has room.
   void add_submissions(std::vector<Submission> submissions);

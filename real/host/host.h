@@ -127,7 +127,7 @@ class Host final : public Edge {
   const Meter& meter() const { return meter_; }
   void wait_for_leaders(Duration patience) { meter_.wait_for_leaders(patience); }
   /// Requests that take at least so long are kept in activity().
-  void set_slow_time(Duration time) { tracer_.set_slow_time(time); }
+  void set_slow_time(Duration time) { activity_.set_slow_time(time); }
   ClientAddresses client_addresses(NodeId member) const {
     return client_addresses_of(member, settings_, *mail_);
   }

@@ -1,5 +1,6 @@
 #include "real/host/request_summary.h"
 
+#include <algorithm>
 #include <array>
 #include <variant>
 
@@ -21,6 +22,11 @@ constexpr auto kStoreOperationNames =
                                      "stream trim",   "range list",   "range split",
                                      "range merge",   "range move"});
 static_assert(kStoreOperationNames.size() == std::variant_size_v<decltype(store::Step::value)>);
+
+constexpr std::uint64_t kLargeCount = 256;
+
+/// The etcd port begins a transaction with a step on no key, to learn the revision.
+bool is_placeholder(std::string_view name) { return name.empty() || name == std::string_view("\0", 1); }
 
 template <class Request>
 RequestSummary summarize_store_request(const Request& request) {
@@ -73,9 +79,27 @@ struct Summarizer {
   }
 
   RequestSummary operator()(const machine::Transaction& it) const {
-    const auto steps = steps_of(it, it.steps.empty() ? machine::Branch::Else : machine::Branch::Then);
-    const RequestSummary first = steps.empty() ? RequestSummary{} : std::visit(*this, steps.front());
-    return {"transact", first.space, first.name};
+    RequestSummary named = first_named(it);
+    named.operation = "transact";
+    named.waits = false;
+    named.is_large = it.steps.size() + steps_of(it, machine::Branch::Else).size() >= kLargeCount;
+    return named;
+  }
+
+  /// A receipt's key may be one that the node has chosen, so it counts only if there is nothing else.
+  RequestSummary first_named(const machine::Transaction& it) const {
+    for (const machine::Branch branch : machine::kBranches)
+      for (const machine::Step& step : steps_of(it, branch)) {
+        const RequestSummary summary = std::visit(*this, step);
+        if (!is_placeholder(summary.name) && store::request_as<store::Receipt>(step) == nullptr)
+          return summary;
+      }
+    for (const machine::Condition& condition : it.conditions)
+      if (const auto* keys = std::get_if<machine::StoreCondition>(&condition))
+        if (const RequestSummary summary = summarize_store_request(*keys->compare);
+            !is_placeholder(summary.name))
+          return summary;
+    return it.steps.empty() ? RequestSummary{} : std::visit(*this, it.steps.front());
   }
 };
 
@@ -85,6 +109,15 @@ RequestSummary summarize(const node::Ask& ask) {
   if (const auto* request = std::get_if<machine::Request>(&ask))
     return std::visit(Summarizer{}, request->operation);
   return std::visit(Summarizer{}, std::get<machine::Query>(ask));
+}
+
+bool has_deleted_many(const machine::Answer& answer) {
+  const auto is_many = [](const auto& result) {
+    const auto* reply = store::reply_as<store::DeleteRangeReply>(result);
+    return reply != nullptr && reply->deleted >= kLargeCount;
+  };
+  const auto* done = std::get_if<machine::Transacted>(&answer);
+  return done == nullptr ? is_many(answer) : std::ranges::any_of(done->answers, is_many);
 }
 
 }  // namespace pawl::real

@@ -16,8 +16,11 @@ struct RequestSummary {
   std::string_view name{};
   /// It is meant to wait for a change.
   bool waits = false;
+  /// It has hundreds of steps.
+  bool is_large = false;
 };
 
 RequestSummary summarize(const node::Ask& ask);
+bool has_deleted_many(const machine::Answer& answer);
 
 }  // namespace pawl::real

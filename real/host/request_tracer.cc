@@ -8,12 +8,13 @@
 
 namespace pawl::real {
 
-void RequestTracer::begin(std::size_t slot, CallerPtr caller, const node::Ask& ask, std::uint64_t count,
-                          Instant arrived_at) {
+void RequestTracer::begin(std::size_t slot, Origin origin, const node::Ask& ask, Instant arrived_at) {
   if (slot >= traces_.size()) traces_.resize(slot + 1);
   Trace& trace = traces_[slot];
   const RequestSummary summary = summarize(ask);
-  trace.label.caller = std::move(caller);
+  trace.label.command = origin.command.empty() ? origin.caller->command : origin.command;
+  trace.label.caller = std::move(origin.caller);
+  trace.label.is_large = summary.is_large;
   trace.label.operation = summary.operation;
   trace.label.space.assign(summary.space.substr(0, RequestLabel::kNameBytesMax));
   trace.label.name.assign(summary.name.substr(0, RequestLabel::kNameBytesMax));
@@ -23,7 +24,7 @@ void RequestTracer::begin(std::size_t slot, CallerPtr caller, const node::Ask& a
   trace.deletions.clear();
   if (const auto* request = std::get_if<machine::Request>(&ask))
     deletions_.find_in(*request, trace.deletions);
-  activity_.count_request(trace.label, count, arrived_at);
+  activity_.count_request(trace.label, origin.count, arrived_at);
 }
 
 void RequestTracer::admit(std::size_t slot, Instant now) {
@@ -38,11 +39,13 @@ void RequestTracer::end(std::size_t slot, const machine::Outcome& outcome, Insta
   if (!has_trace(slot)) return;
   Trace& trace = traces_[slot];
   if (!trace.deletions.empty()) deletions_.write(trace.deletions, *trace.label.caller, outcome, now);
-  if (!trace.waits && now - trace.arrived_at >= slow_time_)
+  if (!trace.waits && activity_.is_slow(now - trace.arrived_at)) {
+    trace.label.is_large = trace.label.is_large || (outcome && has_deleted_many(*outcome));
     activity_.add_slow_request({.answered_at = read_wall(),
                                 .label = trace.label,
                                 .outcome = outcome ? "ok" : name(outcome.error().code),
                                 .times = times_of(trace, now)});
+  }
   trace.label.caller.reset();
 }
 

@@ -8,6 +8,7 @@
 #include "real/host/activity.h"
 #include "real/host/deletion_log.h"
 #include "real/host/meter.h"
+#include "real/host/waiters.h"
 
 namespace pawl::real {
 
@@ -16,11 +17,8 @@ class RequestTracer {
   RequestTracer(const Meter& meter, Activity& activity, DeletionLog& deletions)
       : meter_(meter), activity_(activity), deletions_(deletions) {}
 
-  void set_slow_time(Duration time) { slow_time_ = time; }
-
-  /// `slot` is a small number that no other pending request has. The request stands for `count` commands.
-  void begin(std::size_t slot, CallerPtr caller, const node::Ask& ask, std::uint64_t count,
-             Instant arrived_at);
+  /// `slot` is a small number that no other pending request has.
+  void begin(std::size_t slot, Origin origin, const node::Ask& ask, Instant arrived_at);
   /// The node takes it up.
   void admit(std::size_t slot, Instant now);
   void end(std::size_t slot, const machine::Outcome& outcome, Instant now);
@@ -44,7 +42,6 @@ class RequestTracer {
   const Meter& meter_;
   Activity& activity_;
   DeletionLog& deletions_;
-  Duration slow_time_ = milliseconds(100);
   /// By slot. A trace keeps its memory for the next request.
   std::vector<Trace> traces_;
 };

@@ -38,6 +38,8 @@ struct Origin {
   node::ConnectionId pipeline = node::kAnyConnection;
   /// The commands that were combined into it.
   std::uint64_t count = 1;
+  /// Instead of the caller's. Static.
+  std::string_view command{};
 };
 
 class Waiters {

@@ -90,7 +90,9 @@ Task<Status> follow_events(Context& context, const store::KeyRange& range, std::
     if (!context.permits(auth::Right::Read, range)) co_return kPermissionDenied;
     if (delivery->error && delivery->error->code != ErrorCode::Compacted)
       co_return status_of(*delivery->error);
-    if (delivery->error || !std::ranges::all_of(delivery->batch.events, std::cref(visit))) co_return kOk;
+    if (delivery->error ||
+        !std::ranges::all_of(delivery->batch.events(), std::cref(visit), &client::SharedEvent::event))
+      co_return kOk;
   }
   co_return kCanceled;
 }

@@ -53,7 +53,8 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
   const CallerPtr caller =
       call == nullptr
           ? nullptr
-          : std::make_shared<const Caller>(Caller{call->metadata().client_address, user ? user->name : ""});
+          : std::make_shared<const Caller>(
+                Caller{call->metadata().client_address, user ? user->name : "", node::kNoPipeline, method});
   while (!is_canceled()) {
     Completion<Answered> completion(backend.loop);
     backend.gateway.submit_unchecked({ask, node::WhenNotLeader::Forward}, completion.callback(),

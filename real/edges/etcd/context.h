@@ -25,7 +25,7 @@ struct Backend {
   Address advertised;
   bool uses_tls = false;
   WatchFeed feed{loop, gateway};
-  /// For the watches themselves, and their incomplete revisions.
+  /// For the watches themselves.
   Budget watch_budget{budget.total()};
   /// The fields of a response header other than the revision.
   pb::ResponseHeader header{};
@@ -73,6 +73,8 @@ class Context {
 
   Backend& backend;
   Call* const call;
+  /// Such as "KV/Txn". Static.
+  std::string_view method;
   auth::LoginPtr login;
   /// Null while access control is off.
   auth::UserPtr user;

@@ -79,6 +79,7 @@ class StoreService final : public Service {
  private:
   Task<Status> run(const Method& method, std::unique_ptr<Call> call) {
     Context context(backend_, call.get());
+    context.method = method.grpc_path.substr(method.grpc_path.rfind('.') + 1);
     if (method.is_stream() || method.kind == Method::Kind::Blocking) long_calls_.insert(call.get());
     if (method.is_public()) call->refuse_large_requests();
     Status status;

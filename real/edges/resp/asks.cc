@@ -14,6 +14,7 @@
 #include "real/edges/resp/key_answer.h"
 #include "real/edges/resp/responder.h"
 #include "real/edges/resp/topology.h"
+#include "real/host/activity.h"
 #include "real/redis/key_replies.h"
 
 namespace pawl::real::resp {
@@ -52,7 +53,9 @@ Origin origin_of(const Group& group, std::uint64_t seed) {
   auto share = group.shares.begin();
   for (std::uint64_t chosen = (seed * kGoldenRatio >> 32U) % count; chosen >= share->count; ++share)
     chosen -= share->count;
-  return {.caller = share->responder->access().caller(), .count = count};
+  return {.caller = share->responder->access().caller(),
+          .count = count,
+          .command = group.total == 0 ? "get" : "incr"};
 }
 
 }  // namespace
@@ -64,6 +67,7 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
   single.lists = query != nullptr && machine::is_listing(*query);
   listing_count_ += single.lists ? 1 : 0;
   single.responder->has_asked(single.answer);
+  ++single.request_count;
   if (const auth::Denial denial = single.responder->access().authorize(content)) {
     return node_.post([this, token = token_of(Of::Single, singles_.add(std::move(single))), error = *denial] {
       answered(token, std::unexpected(error), kNobody);
@@ -74,7 +78,8 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
     when_not_leader = way_of(name_of(content), when_not_leader);
   }
   const CallerPtr& caller = single.responder->access().caller();
-  Origin origin{caller, single.runs_alone ? node::kNoPipeline : caller->pipeline};
+  Origin origin{caller, single.runs_alone ? node::kNoPipeline : caller->pipeline, 1,
+                single.responder->command()};
   node_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))}, std::move(content),
             when_not_leader, std::move(origin));
 }
@@ -92,7 +97,7 @@ void Asks::look_in_order(std::string_view name, node::WhenNotLeader when_not_lea
   const CallerPtr& caller = responder->access().caller();
   const Share share{.responder = responder, .answer = responder->answers().expect(), .by = 0};
   ask_look({.name = std::string(name), .when_not_leader = when_not_leader, .shares = {share}},
-           {caller, caller->pipeline});
+           {caller, caller->pipeline, 1, "get"});
 }
 
 void Asks::look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
@@ -155,6 +160,7 @@ void Asks::ask_look(Group group, Origin origin) {
 void Asks::ask_batches(GetBatches& gets) {
   for (GetBatch& batch : gets.take()) {
     auto [query, origin] = batch.request(command_count());
+    origin.command = "get";
     const auto requests = static_cast<std::uint32_t>(batch.readers.size());
     node_.ask(
         {.asker = this, .token = token_of(Of::Batch, batches_.add(std::move(batch))), .requests = requests},
@@ -315,6 +321,7 @@ void Asks::answer(const Single& single, const machine::Outcome& outcome, NodeId 
                             !(single.then && single.then->finds_the_leader());
   std::string made;
   if (!is_elsewhere && single.then && !single.then->answer(outcome, single, *this, made)) return;
+  if (single.began_at != kNever && single.request_count > 1) log_if_slow(single, outcome);
   const auto write = [&](std::string& out) {
     if (is_elsewhere) {
       add_refusal(out, outcome.error(), leader, *single.responder, single.slot);
@@ -331,6 +338,20 @@ void Asks::answer(const Single& single, const machine::Outcome& outcome, NodeId 
     write(text);
     single.responder->settle_part(single.answer, single.part, std::move(text));
   }
+}
+
+void Asks::log_if_slow(const Single& single, const machine::Outcome& last) {
+  const Duration time = read_monotonic() - single.began_at;
+  if (!node_.activity().is_slow(time)) return;
+  Responder& responder = *single.responder;
+  node_.activity().add_slow_request({.answered_at = read_wall(),
+                                     .label = {.caller = responder.access().caller(),
+                                               .operation = responder.command(),
+                                               .space = responder.database().space(),
+                                               .name = {},
+                                               .command = responder.command()},
+                                     .outcome = last ? "ok" : name(last.error().code),
+                                     .times = {.queued = {}, .computing = {}, .disk = {}, .waiting = time}});
 }
 
 /// Redis knows tags but no slashes. A client that were sent elsewhere for a slot because of a name that lies

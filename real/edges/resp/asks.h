@@ -40,6 +40,9 @@ struct Single {
   std::string line{};
   /// Nothing else of its connection is pending until it is answered, so it needs no place in the log.
   bool runs_alone = false;
+  /// Set for a command that may take many requests. It is slow if all of them together are.
+  Instant began_at = kNever;
+  std::uint32_t request_count = 0;
 };
 inline constexpr std::size_t kWhole = SIZE_MAX;
 
@@ -174,6 +177,7 @@ class Asks final : public Asker {
   void ask_one_by_one(const Group& group, const Share& share);
   void refuse(const Group& group, const Share& share, const Error& error, NodeId leader);
   void answer(const Single& single, const machine::Outcome& outcome, NodeId leader);
+  void log_if_slow(const Single& single, const machine::Outcome& last);
   void add_refusal(std::string& out, const Error& error, NodeId leader, const Responder& responder,
                    std::optional<std::uint16_t> slot) const;
   std::optional<std::uint16_t> slot_to_tell(std::string_view name) const;

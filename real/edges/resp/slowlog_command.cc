@@ -22,6 +22,7 @@ void add_slow_request(std::string& out, const SlowRequest& request) {
                              fmt::format("computing_us={}", in_us(request.times.computing)),
                              fmt::format("disk_us={}", in_us(request.times.disk)),
                              fmt::format("waiting_us={}", in_us(request.times.waiting))});
+  if (!label.command.empty()) words.push_back(fmt::format("command={}", label.command));
   add_array(out, 6);
   add_integer(out, static_cast<std::int64_t>(request.id));
   add_integer(out, request.answered_at.ns / seconds(1).ns);

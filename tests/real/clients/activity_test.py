@@ -74,7 +74,7 @@ class Activity(AccessTest):
         entry = next(it for it in client.ask("SLOWLOG", "GET", -1)
                      if (*it[3][:2], it[5]) == (b"set", b"shop/redis\\x1b", b"shop"))
         self.assertEqual(entry[4].decode(), "%s:%d" % client.socket.getsockname())
-        self.assertEqual([word.split(b"=")[0].decode() for word in entry[3][2:]], ["outcome", *STAGES])
+        self.assertEqual([word.split(b"=")[0].decode() for word in entry[3][2:]], ["outcome", *STAGES, "command"])
         self.assertEqual(len(client.ask("SLOWLOG", "GET", 1)), 1)
         other = self.redis(self.tokens["bank"])
         for shown in other.ask("SLOWLOG", "GET", -1), self.top("bank"), self.as_user("bank", "GET /v1/activity").body:
@@ -110,16 +110,65 @@ class Activity(AccessTest):
         self.pawl("top 0", code=64)
         self.assertIn("unauthenticated", self.pawl("top", code=1, PAWL_USER="", PAWL_PASSWORD=""))
 
+    def over_etcd(self, route, body):
+        with contextlib.closing(http.client.HTTPConnection(self.node.etcd)) as client:
+            client.request("POST", f"/v3/kv/{route}", json.dumps(body), {"authorization": self.tokens["root"]})
+            self.assertIn("header", json.load(client.getresponse()))
+
+    def test_the_busiest_names_of_every_database_and_port(self):
+        root = self.redis(self.tokens["root"])
+        hot = {"key": b64(b"/registry/hot")}
+        rows = {"in-database-1": lambda: root.pipeline("SELECT 1", *["GET in-database-1"] * 500),
+                "in-database-15": lambda: root.pipeline("SELECT 15", *["SET in-database-15 1"] * 500),
+                "by-script": lambda: root.pipeline(*["EVAL redis.call('get',KEYS[1]) 1 by-script"] * 50),
+                "/registry/hot": lambda: [self.over_etcd("txn", {
+                    "compare": [{**hot, "target": "MOD", "mod_revision": 5}],
+                    "success": [{"request_delete_range": hot}]})
+                    for _ in range(20)]}
+        for name, load in rows.items():
+            with self.subTest(name):
+                wait_for(lambda: load() and any(it["subject"].startswith(name) for it in self.top()["names"]),
+                         "the name is missing", 20)
+
+    def test_the_slow_log_keeps_the_cause_with_the_clients_command(self):
+        root = self.redis(self.tokens["root"])
+        root.ask("SELECT", 4)
+
+        def flush():
+            for part in range(10):
+                root.ask("MSET", *(word for number in range(5000) for word in (f"{part}-{number}", 1)))
+            root.ask("SLOWLOG", "RESET")
+            root.ask("FLUSHDB")
+
+        rows = {"eval": lambda: root.ask("EVAL", "local x = 0 for i = 1, 9000000 do x = x + i end", 1, "report"),
+                "flushdb": flush}
+        for command, cause in rows.items():
+            def is_logged():
+                cause()
+                return f"command={command}" in str(root.ask("SLOWLOG", "GET", -1)).lower()
+
+            with self.subTest(command):
+                wait_for(is_logged, "the command is not in the slow log")
+
+        def is_full_of_victims():
+            self.take_turn(b"{v}0")
+            clients = [self.redis(self.tokens["root"]) for _ in range(4)]
+            for client in clients:
+                client.send(["SET {v}0 1"] * 100)
+            for client in clients * 100:
+                client.read()
+            return root.ask("SLOWLOG", "LEN") == 128
+
+        wait_for(is_full_of_victims, "the slow log does not fill")
+        self.assertIn("command=flushdb", str(root.ask("SLOWLOG", "GET", -1)).lower())
+
     def test_deletions_are_logged_with_their_user(self):
         root = self.redis(self.tokens["root"])
         step = {"delete_range": {"prefix": b64(b"shop/txn/")}}
 
         def over_etcd():
-            client = self.enterContext(contextlib.closing(http.client.HTTPConnection(self.node.etcd)))
-            keys = {"key": b64(b"e/"), "range_end": b64(b"e0")}
-            for route, body in ("put", {"key": b64(b"e/1")}), ("deleterange", keys):
-                client.request("POST", f"/v3/kv/{route}", json.dumps(body), {"authorization": self.tokens["root"]})
-                self.assertIn("header", json.load(client.getresponse()))
+            self.over_etcd("put", {"key": b64(b"e/1")})
+            self.over_etcd("deleterange", {"key": b64(b"e/"), "range_end": b64(b"e0")})
 
         root.pipeline("MSET shop/cli/1 a shop/cli/2 b shop/rest/1 c shop/txn/1 d",
                       *(f"INCRBY shop/{name} 41" for name in ("by-cli", "by-del", "by-script", "kept", "expires")))
