@@ -181,6 +181,7 @@ LOADS = {}
 def load(*shapes):
     def add(function):
         LOADS.update({(function.__name__.replace("_", " "), shape): function for shape in shapes or SHAPES})
+        return function
     return add
 
 

@@ -1,4 +1,4 @@
-"""Runs every row of cost_loads.py on two nodes, one with four times the data of the other, and compares their work.
+"""Runs every row of the cost table on two nodes, one with four times the data of the other, and compares their work.
 
 The work is the number of basic blocks that all threads execute, which valgrind counts. No clock decides anything.
 """
@@ -12,13 +12,14 @@ import time
 import unittest
 
 import cost_loads
+import cost_products
 from api_fixture import all_methods
 from cost_driver import SHAPES, Driver
 from fixture import BIN, nodes, wait_for
 from resp_client import Client
 
 # A quadratic cost has the ratio 16. Trees and sorting add a little to 4.
-LINEAR_RATIO, CONSTANT_RATIO = 6, 1.3
+PRODUCT_RATIO, LINEAR_RATIO, CONSTANT_RATIO = 20, 6, 1.3
 # Timers and background threads add blocks to any row, so one that exceeds its bound is measured again.
 NOISE_BLOCKS, ATTEMPTS = 10_000, 5
 
@@ -113,7 +114,8 @@ class CostTable:
                 return cost
 
             with self.subTest(name, shape=shape):
-                self.compare(f"{name}, {shape}", LINEAR_RATIO, measure)
+                ratio = PRODUCT_RATIO if load in cost_products.MAY_COST_THE_PRODUCT else LINEAR_RATIO
+                self.compare(f"{name}, {shape}", ratio, measure)
 
     def test_3_every_operation_has_a_row(self):
         drivers = self.nodes[0].drivers.values()
