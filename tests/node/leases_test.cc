@@ -274,6 +274,25 @@ TEST(Leases, AShorterRenewalInTheLogKeepsTheGraceAfterSlowWork) {
   EXPECT_EQ(book.take_over(claim.ends, after, 1).size(), 1U);
 }
 
+TEST(Leases, SlowWorkBeforeARenewalPostponesNothing) {
+  const ClusterTime start{};
+  machine::Lock claim;
+  claim.name = "a";
+  claim.token = 1;
+  claim.lease = milliseconds(300);
+  claim.ends = start + milliseconds(4100);
+  machine::LockTable before;
+  before.put(claim);
+  LeaseBook book;
+  book.lead(Term{1}, LogIndex{1}, LogIndex{1});
+  book.allow_for_slow_work(start + seconds(4), seconds(2), before);
+  book.tell(claim, start + milliseconds(4400));
+  claim.ends = start + seconds(5);
+  machine::LockTable after;
+  after.put(claim);
+  EXPECT_EQ(book.take_over(start + milliseconds(4400), after, 1).size(), 1U);
+}
+
 TEST(Leases, ANewLeaderPromisesNothingWhileAnExpiryWaitsForATransaction) {
   Options options;
   options.raft.members.level = kIsolationLevel;

@@ -44,11 +44,18 @@ void LeaseBook::allow_for_slow_work(ClusterTime now, Duration length, const mach
   slow_work_ended_ = now;
   const ClusterTime latest = now + machine::with_drift(std::min(length, kLeaseMax));
   grace_until_ = std::max(grace_until_, latest);
-  for (const machine::Lock* holder : locks.holders_ending(now - length, latest))
-    if (!has({holder->name, holder->token})) tell(*holder, holder->ends);
+  for (const machine::Lock* holder : locks.holders_ending(now - length, latest)) {
+    const Claim claim{holder->name, holder->token};
+    if (has(claim)) continue;
+    tell(*holder, holder->ends);
+    // That was no renewal.
+    if (const auto booked = told_.find(claim); booked != told_.end()) booked->second.slow_work_before = {};
+  }
 }
 
 void LeaseBook::postpone(const machine::Lock& claim, ClusterTime now, Told& told) const {
+  // Slow work before the last renewal took nothing from this lease, and must not use up a postponement.
+  if (told.slow_work_before == slow_work_ended_) return;
   const ClusterTime one_lease = slow_work_ended_ + machine::with_drift(claim.lease);
   // The log may have given more time before a renewal shortened the lease.
   const ClusterTime until = std::min(grace_until_, std::max(one_lease, claim.ends));
@@ -69,6 +76,7 @@ void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
     until = std::max(until, std::min(grace_until_, slow_work_ended_ + machine::with_drift(claim.lease)));
     known->second.until = std::max(known->second.until, until);
     known->second.postponements = 0;
+    known->second.slow_work_before = slow_work_ended_;
     return;
   }
   const bool may_be_told_more = applied_ < first_own_ || renewed_by_.contains(key);
@@ -76,7 +84,7 @@ void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
   if (may_be_told_more) return;
   // Whatever the holder was told before is no more than the log says.
   until = std::max(claim.ends, until);
-  told_.emplace(key, Told{.until = until});
+  told_.emplace(key, Told{.until = until, .slow_work_before = slow_work_ended_});
   looks_.emplace(until, key);
 }
 

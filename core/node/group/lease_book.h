@@ -76,6 +76,8 @@ class LeaseBook {
     bool is_ending = false;
     /// Since its last renewal.
     std::uint32_t postponements = 0;
+    /// The end of the latest slow work before its last renewal.
+    ClusterTime slow_work_before{};
   };
 
   /// Gives a lease that is over the time that slow work has taken from its holder, if it may have more.
