@@ -1,0 +1,214 @@
+package pawl.client;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import pawl.client.api.Guard;
+
+/**
+ * A granted lock. It renews itself until it is closed or lost, or its client is closed. Only {@link #close()} releases
+ * it, so nobody else gets it early while the code under it runs. Any thread may use it; it is not reentrant.
+ */
+public final class PawlLock implements AutoCloseable {
+    /** How long closing a client or a session waits for the holders that it has told to stop. */
+    static final long STOP_WAIT_NANOS = 2 * Deadline.SECOND;
+    private static final long RELEASE_WAIT_NANOS = 5 * Deadline.SECOND;
+
+    /** Its holder has closed it. */
+    final Signal scopeEnded = new Signal();
+    /** The release has succeeded or was given up. */
+    final Signal released = new Signal();
+    /** It is lost or closed. */
+    final Signal ended = new Signal();
+
+    private final Claim claim;
+    private final long callNanos;
+    /** The locks whose session this is. */
+    private final Set<PawlLock> dependents = ConcurrentHashMap.newKeySet();
+    private final CompletableFuture<Void> loss = new CompletableFuture<>();
+    private final AtomicBoolean isLost = new AtomicBoolean();
+    private final AtomicBoolean isClosed = new AtomicBoolean();
+    private volatile long leaseStart;
+    /** The thread that runs the code under it, as far as is known. */
+    private volatile Thread holder = Thread.currentThread();
+
+    PawlLock(Claim claim, long leaseStart, long callNanos) {
+        this.claim = claim;
+        this.leaseStart = leaseStart;
+        this.callNanos = callNanos;
+    }
+
+    /** `onEnd` runs when it no longer renews itself. */
+    void start(Runnable onEnd) {
+        PawlLock session = claim.options.session;
+        if (session != null) {
+            session.dependents.add(this);
+        }
+        Threads.SHARED.execute(() -> {
+            keep();
+            onEnd.run();
+        });
+    }
+
+    void setHolder(Thread thread) {
+        holder = thread;
+    }
+
+    public String name() {
+        return claim.options.name;
+    }
+
+    /** The fencing token, which is larger than that of every earlier grant. */
+    public long token() {
+        return claim.token();
+    }
+
+    /** Identifies this grant, as the session of a key. */
+    public Guard guard() {
+        return new Guard().setLock(name()).setToken(token());
+    }
+
+    /** It reads the clock, so it is also right directly after the process was paused. */
+    public boolean isHeld() {
+        PawlLock session = claim.options.session;
+        boolean isOver = claim.leaseNanos > 0 && nanosUntilLoss() <= 0 || claim.transport.closed.hasFired()
+            || session != null && !session.isHeld();
+        if (isOver && !ended.hasFired()) {
+            lose();
+        }
+        return !ended.hasFired();
+    }
+
+    /**
+     * Completes when the work under the lock must stop: after 80% of a lease without a renewal, when the lock turns
+     * out to be broken, and when its session or its client is closed. Closing the lock itself does not complete it.
+     */
+    public CompletionStage<Void> lost() {
+        return loss.minimalCompletionStage();
+    }
+
+    /** Whether {@link #lost()} is due. After {@link #close()}: whether the work was not protected to its end. */
+    public boolean wasLost() {
+        return !isHeld() && isLost.get();
+    }
+
+    /** Changes the owner that observers see, without a new election. */
+    public void proclaim(String owner) {
+        if (!isHeld()) {
+            throw new PawlException(ErrorCode.FENCED, "the lock " + Reporter.quoted(name()) + " has ended");
+        }
+        try {
+            claim.proclaim(owner, claim.transport.deadline(callNanos));
+        } catch (PawlException error) {
+            if (error.code() == ErrorCode.FENCED) {
+                lose();
+            }
+            throw error;
+        }
+    }
+
+    /**
+     * Releases the lock, even on an interrupted thread. It never throws: after five seconds the release goes on in the
+     * background, and a lock that cannot be released expires.
+     *
+     * <p>A session first signals the loss of the locks under it, and is released only when all of them are closed. This
+     * waits up to two seconds for that.
+     */
+    @Override
+    public void close() {
+        isHeld();
+        if (isClosed.getAndSet(true)) {
+            return;
+        }
+        ended.fire();
+        scopeEnded.fire();
+        if (claim.options.session != null) {
+            claim.options.session.dependents.remove(this);
+        }
+        dependents.forEach(PawlLock::lose);
+        List<PawlLock> running = List.copyOf(dependents);
+        Threads.SHARED.execute(() -> releaseAfter(running));
+        if (awaitScopes(running)) {
+            released.awaitUninterruptibly(RELEASE_WAIT_NANOS);
+        }
+    }
+
+    /** Returns whether their holders have closed all of them in time. This thread cannot close its own meanwhile. */
+    static boolean awaitScopes(List<PawlLock> locks) {
+        Deadline limit = Deadline.after(STOP_WAIT_NANOS);
+        locks.stream().filter(it -> it.holder != Thread.currentThread())
+            .forEach(it -> it.scopeEnded.awaitUninterruptibly(limit.nanosLeft()));
+        return locks.stream().allMatch(it -> it.scopeEnded.hasFired());
+    }
+
+    private void releaseAfter(List<PawlLock> running) {
+        try {
+            // Once the lease is over there is nothing left to release.
+            Deadline lease = Deadline.after(claim.leaseNanos > 0 ? claim.leaseNanos : Deadline.FOREVER);
+            if (running.stream().allMatch(it -> lease.await(it.scopeEnded, Deadline.FOREVER))) {
+                claim.release();
+            }
+        } catch (PawlException error) {
+            if (error.code() == ErrorCode.FENCED) {
+                reportLoss();
+            } else {
+                Reporter.LOG.debug("cannot release a lock", error);
+            }
+        } finally {
+            released.fire();
+        }
+    }
+
+    private long nanosUntilLoss() {
+        return leaseStart + claim.leaseNanos / 5 * 4 - System.nanoTime();
+    }
+
+    private void keep() {
+        long lease = claim.leaseNanos;
+        long pause = lease / 4 - (System.nanoTime() - leaseStart);
+        while (isHeld()) {
+            Deadline trusted = claim.transport.deadline(lease > 0 ? nanosUntilLoss() : Deadline.FOREVER).or(ended);
+            if (!trusted.sleep(lease > 0 ? pause : Deadline.FOREVER)) {
+                continue;
+            }
+            long start = System.nanoTime();
+            try {
+                claim.renew(lease, trusted);
+                if (isHeld()) {
+                    leaseStart = start;
+                }
+                pause = lease / 4 - (System.nanoTime() - start);
+            } catch (PawlException error) {
+                // Other refusals can pass, as when credentials are being replaced.
+                if (error.code() == ErrorCode.FENCED) {
+                    lose();
+                }
+                pause = lease / 16;
+            }
+        }
+    }
+
+    private void lose() {
+        if (!isClosed.get()) {
+            reportLoss();
+        }
+    }
+
+    /** The locks under a session learn of its loss first. */
+    private void reportLoss() {
+        boolean isNew = !isLost.getAndSet(true);
+        dependents.forEach(PawlLock::lose);
+        ended.fire();
+        if (!isNew) {
+            return;
+        }
+        // The application's callbacks may block.
+        loss.completeAsync(() -> null, Threads.SHARED);
+        if (!claim.transport.closed.hasFired()) {
+            Reporter.LOG.warn("lock lost name={} token={}", Reporter.quoted(name()), token());
+        }
+    }
+}

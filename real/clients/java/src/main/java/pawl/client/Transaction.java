@@ -1,0 +1,155 @@
+package pawl.client;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import pawl.client.api.BeginReply;
+import pawl.client.api.BeginRequest;
+import pawl.client.api.CommitRequest;
+import pawl.client.api.ExecuteReply;
+import pawl.client.api.ExecuteRequest;
+import pawl.client.api.Message;
+import pawl.client.api.Request;
+import pawl.client.api.RollbackRequest;
+import pawl.client.api.SetKeyRequest;
+import pawl.client.api.Step;
+import pawl.client.api.StepResult;
+import pawl.client.api.WriteReply;
+
+/**
+ * One run of an interactive transaction. Reads see one snapshot and the transaction's own writes.
+ *
+ * <p>A set without a condition is sent with the next request. Its reply has only `applied`, and if it is invalid, all
+ * later requests and the commit fail.
+ */
+public final class Transaction extends Operations {
+    private static final int BUFFER_BYTES = 1 << 20;
+    private static final int STEP_OVERHEAD_BYTES = 64;
+    private static final Set<String> BLIND_FIELDS = Set.of("space", "key", "value", "ttl_ms", "session");
+
+    private final Transport transport;
+    private final Deadline deadline;
+    private final List<Step> buffer = new ArrayList<>();
+    private int bufferBytes;
+    /** From the latest response. */
+    private String token;
+    /** A conflict, or the end of the run. */
+    private PawlException end;
+
+    private Transaction(Transport transport, Deadline deadline, String token) {
+        this.transport = transport;
+        this.deadline = deadline;
+        this.token = token;
+    }
+
+    static <T> T run(Transport transport, Deadline deadline, Write write, Function<Transaction, T> body) {
+        var pauses = new Backoff();
+        // With the last token of a run that met a conflict, the node pins what that run used.
+        for (String retry = "";;) {
+            Transaction run;
+            try {
+                var begun = new BeginReply(transport.send(new Call(new BeginRequest().setRetry(retry)), deadline));
+                run = new Transaction(transport, deadline, begun.getTransaction());
+            } catch (PawlException error) {
+                if (error.code() != ErrorCode.CONFLICT) {
+                    throw error;
+                }
+                deadline.sleep(pauses.nextNanos());
+                continue;
+            }
+            try {
+                T result = body.apply(run);
+                run.commit(write);
+                return result;
+            } catch (RuntimeException error) {
+                if (!run.hasConflict()) {
+                    run.releasePins(!retry.isEmpty());
+                    throw error;
+                }
+            } finally {
+                retry = run.finish();
+            }
+        }
+    }
+
+    @Override
+    public synchronized <R extends Message> R execute(Request<R> request) {
+        if (end == null && request instanceof SetKeyRequest set && delay(set)) {
+            return request.route().reply().apply(new WriteReply().setApplied(true).json());
+        }
+        return request.replyIn(executeBatch(List.of(request)).get(0));
+    }
+
+    /** Runs the requests in one round trip. {@link Request#replyIn} reads each result. */
+    public synchronized List<StepResult> executeBatch(List<? extends Request<?>> requests) {
+        if (end != null) {
+            throw end.ofCall(null);
+        }
+        var all = new ExecuteRequest().setTransaction(token);
+        buffer.forEach(all::addSteps);
+        requests.forEach(it -> all.addSteps(it.toStep()));
+        if (buffer.isEmpty() && requests.isEmpty()) {
+            return List.of();
+        }
+        var reply = new ExecuteReply(send(new Call(all)));
+        List<StepResult> results = reply.getResultsList().subList(buffer.size(), buffer.size() + requests.size());
+        token = reply.getTransaction();
+        buffer.clear();
+        bufferBytes = 0;
+        return results;
+    }
+
+    /** Each request carries all earlier writes in its token, so a write that returns nothing can wait. */
+    private boolean delay(SetKeyRequest set) {
+        var fields = new ArrayList<String>();
+        set.json().fieldNames().forEachRemaining(fields::add);
+        int total = bufferBytes + set.getKey().size() + set.getValue().size() + STEP_OVERHEAD_BYTES;
+        if (total > BUFFER_BYTES || set.getKey().isEmpty() || !BLIND_FIELDS.containsAll(fields)) {
+            return false;
+        }
+        buffer.add(set.toStep());
+        bufferBytes = total;
+        return true;
+    }
+
+    private synchronized void commit(Write write) {
+        executeBatch(List.of());
+        var call = new Call(new CommitRequest().setTransaction(token));
+        call.write = write;
+        send(call);
+    }
+
+    private ObjectNode send(Call call) {
+        try {
+            return transport.send(call, deadline);
+        } catch (PawlException error) {
+            if (error.code() == ErrorCode.CONFLICT) {
+                end = error;
+            }
+            throw error;
+        }
+    }
+
+    /** Even if the body has hidden it. */
+    private synchronized boolean hasConflict() {
+        return end != null;
+    }
+
+    /** A failure does not matter, because pins expire. */
+    private synchronized void releasePins(boolean hasPins) {
+        if (hasPins) {
+            var call = new Call(new RollbackRequest().setTransaction(token));
+            CompletableFuture.runAsync(
+                () -> transport.send(call, transport.deadline(Deadline.SECOND)), Threads.SHARED);
+        }
+    }
+
+    /** Returns the last token. */
+    private synchronized String finish() {
+        end = new PawlException(ErrorCode.CLOSED, "the transaction has ended");
+        return token;
+    }
+}

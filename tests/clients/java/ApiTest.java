@@ -1,0 +1,211 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import pawl.client.ErrorCode;
+import pawl.client.LockOptions;
+import pawl.client.PawlClient;
+import pawl.client.PawlException;
+import pawl.client.PawlLock;
+import pawl.client.Transaction;
+import pawl.client.api.AppendStreamRequest;
+import pawl.client.api.Bytes;
+import pawl.client.api.CreateStreamRequest;
+import pawl.client.api.DeleteRangeRequest;
+import pawl.client.api.Event;
+import pawl.client.api.GetKeyRequest;
+import pawl.client.api.ListLocksRequest;
+import pawl.client.api.NextRequest;
+import pawl.client.api.ReadStreamRequest;
+import pawl.client.api.SetKeyRequest;
+import pawl.client.api.WatchRequest;
+import pawl.client.testing.DevServer;
+import pawl.client.testing.Link;
+import pawl.client.testing.PawlExtension;
+
+/** What the conformance suite does not reach. Its main() runs the JUnit classes that it is given. */
+@ExtendWith(PawlExtension.class)
+public final class ApiTest {
+    public static void main(String[] classes) {
+        var tests = LauncherDiscoveryRequestBuilder.request();
+        List.of(classes).forEach(it -> tests.selectors(DiscoverySelectors.selectClass(it)));
+        var results = new SummaryGeneratingListener();
+        LauncherFactory.create().execute(tests.build(), results);
+        results.getSummary().printFailuresTo(new PrintWriter(System.err, true), 20);
+        System.out.println(results.getSummary().getTestsSucceededCount());
+        System.exit(results.getSummary().getTotalFailureCount() == 0 ? 0 : 1);
+    }
+
+    private static void assertFails(ErrorCode code, Executable call) {
+        assertEquals(code, assertThrows(PawlException.class, call).code());
+    }
+
+    private static int claims(PawlClient pawl) {
+        return pawl.execute(new ListLocksRequest()).getClaimsList().size();
+    }
+
+    @Test
+    void bytesAndLargeConditionsSurvive(PawlClient pawl) {
+        Bytes key = Bytes.of(new byte[] {0, -1, '/', '%', ' '});
+        Bytes large = Bytes.of("\u00e4".repeat(100_000));
+        pawl.execute(new SetKeyRequest().setSpace("raw").setKey(key).setValue(large));
+        var swap = new SetKeyRequest().setSpace("raw").setKey(key).setIfValue(large).setValue(key);
+        assertEquals(List.of(true, false), List.of(pawl.execute(swap).getApplied(), pawl.execute(swap).getApplied()));
+        assertEquals(key, pawl.execute(new GetKeyRequest().setSpace("raw").setKey(key)).getEntry().getValue());
+        // A key of a response is the key of a request.
+        var entry = pawl.execute(new GetKeyRequest().setSpace("raw").setKey(key)).getEntry();
+        assertEquals(1, pawl.execute(new DeleteRangeRequest().setSpace("raw").setPrefix(entry.getKey())).getDeleted());
+    }
+
+    @Test
+    void futuresRunManyCallsAndFailWithTheirCause(PawlClient pawl) {
+        var missing = assertThrows(CompletionException.class, pawl.async().next("orders")::join);
+        assertEquals(ErrorCode.NOT_FOUND, ((PawlException) missing.getCause()).code());
+        pawl.createSequence("orders");
+        var patient = pawl.withTimeout(Duration.ofMinutes(2)).async();
+        var calls = LongStream.range(0, 300).mapToObj(it -> patient.next("orders")).toList();
+        assertEquals(LongStream.rangeClosed(1, 300).boxed().toList(),
+            calls.stream().map(CompletableFuture::join).sorted().toList());
+    }
+
+    @Test
+    void cancelledFutureLeavesTheQueue(PawlClient pawl) throws InterruptedException {
+        try (PawlLock lock = pawl.lock("job")) {
+            var waiter = pawl.async().lock(LockOptions.named("job"));
+            while (claims(pawl) < 2) {
+                Thread.sleep(10);
+            }
+            waiter.cancel(true);
+            while (claims(pawl) > 1) {
+                Thread.sleep(10);
+            }
+            assertTrue(lock.isHeld());
+        }
+        assertEquals(0, claims(pawl));
+    }
+
+    @Test
+    void semaphoreAdmitsItsHolders(PawlClient pawl) {
+        var slot = LockOptions.named("slots").maxHolders(2);
+        try (PawlLock first = pawl.lock(slot); PawlLock second = pawl.lock(slot)) {
+            assertTrue(first.token() < second.token());
+            assertTrue(pawl.tryLock(slot, Duration.ZERO).isEmpty());
+        }
+    }
+
+    @Test
+    void lockWithoutALeaseLastsAsLongAsItsSession(PawlClient pawl) {
+        try (PawlLock session = pawl.lock("worker/session");
+             PawlLock task = pawl.lock(LockOptions.named("worker/task").session(session))) {
+            task.proclaim("me");
+            assertEquals(session.token(), pawl.holder("worker/task").orElseThrow().getSession().getToken());
+        }
+        assertEquals(0, claims(pawl));
+    }
+
+    @Test
+    void leaderReturnsItsResultOrItsFailure(PawlClient pawl) throws ExecutionException {
+        assertEquals("a", pawl.lead(LockOptions.named("job").owner("a"), it -> pawl.holder("job").get().getOwner()));
+        var failure = assertThrows(ExecutionException.class, () -> pawl.lead(LockOptions.named("job"), it -> {
+            throw new IOException();
+        }));
+        assertInstanceOf(IOException.class, failure.getCause());
+        assertEquals(0, claims(pawl));
+    }
+
+    @Test
+    void transactionEndsWithItsBody(PawlClient pawl) {
+        assertThrows(IllegalStateException.class, () -> pawl.transaction(tx -> {
+            tx.set("a", "1");
+            assertEquals(1, tx.execute(new NextRequest().setName("n").setCreate(true)).getValue());
+            throw new IllegalStateException();
+        }));
+        assertTrue(pawl.get("a").isEmpty());
+        Transaction ended = pawl.transaction(tx -> tx);
+        assertFails(ErrorCode.CLOSED, () -> ended.set("a", "1"));
+    }
+
+    @Test
+    void streamIsFollowed(PawlClient pawl) {
+        pawl.execute(new CreateStreamRequest().setStream("log"));
+        pawl.execute(new AppendStreamRequest().setStream("log").addValues("a"));
+        var records = pawl.follow(new ReadStreamRequest().setStream("log").setPartition(0)).iterator();
+        assertEquals("a", records.next().getValue().toString());
+        pawl.async().execute(new AppendStreamRequest().setStream("log").addValues("b"));
+        assertEquals("b", records.next().getValue().toString());
+    }
+
+    @Test
+    void watchGoesOnAfterARestart(DevServer server, PawlClient pawl) throws InterruptedException {
+        var events = new LinkedBlockingQueue<Event>();
+        long revision = pawl.set("config/a", "1").getRevision();
+        var watch = pawl.async().watch(new WatchRequest().setPrefix("config/").setFromRevision(revision), events::add);
+        assertEquals("1", events.take().getEntry().getValue().toString());
+        server.restart();
+        assertTrue(pawl.delete("config/a"));
+        assertTrue(events.take().getDeleted());
+        watch.cancel(true);
+    }
+
+    @Test
+    void fixtureCutsAClientOffAndExpiresALease(DevServer server, PawlClient pawl) {
+        Link link = server.link();
+        try (PawlClient far = PawlClient.connect(link.endpoint());
+             PawlLock lock = far.lock(LockOptions.named("job").lease(Duration.ofSeconds(1)))) {
+            link.cut();
+            lock.lost().toCompletableFuture().join();
+            link.heal();
+            far.set("a", "1");
+        }
+        PawlLock lock = pawl.lock("job");
+        server.expireLease("job");
+        assertFails(ErrorCode.FENCED, () -> pawl.withGuard(lock).set("a", "2"));
+        lock.close();
+        assertTrue(lock.wasLost());
+    }
+
+    @Test
+    void closingEndsCallsAndWatches(DevServer server) {
+        PawlClient pawl = server.client();
+        var watcher = pawl.watch("a");
+        var mirror = pawl.mirror("a");
+        pawl.close();
+        assertFails(ErrorCode.CLOSED, watcher::nextBatch);
+        assertFails(ErrorCode.CLOSED, () -> pawl.get("a"));
+        mirror.ended().toCompletableFuture().join();
+        assertFails(ErrorCode.CLOSED, mirror::snapshot);
+        assertFalse(Thread.interrupted());
+    }
+
+    @Test
+    void wrongSettingsAreRefusedWithoutSecrets() {
+        for (String endpoint : List.of("", "a:b", "ftp://a:1", "user:secret@a:1", "a:1,b:2", "a:99999", "a:1?x")) {
+            var error = assertThrows(PawlException.class, () -> PawlClient.connect(endpoint));
+            assertEquals(ErrorCode.INVALID_ARGUMENT, error.code());
+            assertFalse(error.getMessage().contains("secret"));
+        }
+        assertFails(ErrorCode.INVALID_ARGUMENT, PawlClient::connect);
+        assertFails(ErrorCode.INVALID_ARGUMENT, PawlClient.builder().endpoints("a:1").token("a\nb")::build);
+        assertFails(ErrorCode.INVALID_ARGUMENT,
+            PawlClient.builder().endpoints("a:1").caFile(Path.of("missing"))::build);
+    }
+}
