@@ -346,6 +346,9 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv, co
   app.add_flag(
       "--dev", is_dev,
       "run a test server: in memory, on free ports of all protocols, which it prints as one JSON line");
+  std::optional<std::string> dev_data;
+  app.add_option("--dev-data", dev_data,
+                 "with --dev: keep the data in this directory, so that a test can restart the server");
   app.add_flag("--stop-on-eof", stops_on_eof,
                "stop when standard input ends, as when the parent process dies");
   declare_flags(app, flags);
@@ -369,7 +372,8 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv, co
   if (!flags.members().empty()) given.clear_members();
   if (!flags.join().empty()) given.clear_join();
   given.MergeFrom(flags);
-  const auto completed = is_dev ? with_dev_defaults(given) : given;
+  if (dev_data && !is_dev) return std::unexpected(Failure{kExitUsage, "--dev-data requires --dev"});
+  const auto completed = is_dev ? with_dev_defaults(given, dev_data) : given;
   if (!completed) return std::unexpected(Failure{kExitUsage, completed.error()});
   auto config = assemble(*completed, defaults);
   if (!config) return std::unexpected(Failure{file.empty() ? kExitUsage : kExitData, config.error()});

@@ -1,5 +1,5 @@
 # The client libraries. Tests with the label `clients` need .NET or are slow, and run only in that step of ci/test.
-foreach(language cpp dotnet go python typescript)
+foreach(language cpp dotnet go java python typescript)
   add_subdirectory(${language})
 endforeach()
 
@@ -8,12 +8,6 @@ set_tests_properties(dev_server_test PROPERTIES LABELS real TIMEOUT 600)
 
 add_test(NAME client_schemas COMMAND ${CMAKE_SOURCE_DIR}/ci/client-schemas --check)
 set_tests_properties(client_schemas PROPERTIES LABELS clients)
-
-set(java_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/java/guide_test.py ${CMAKE_BINARY_DIR}/bin)
-add_test(NAME java_guide_test COMMAND ${java_test} Guide)
-add_test(NAME java_protos_test COMMAND ${java_test} Protos)
-set_tests_properties(java_protos_test PROPERTIES LABELS clients TIMEOUT 600)
-set_tests_properties(java_guide_test PROPERTIES LABELS real TIMEOUT 300)
 
 set(contract_mutants ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/contract_mutants.py)
 add_test(NAME contract_mutants_apply COMMAND ${contract_mutants} --check)
@@ -29,4 +23,4 @@ function(conformance name labels)
 endfunction()
 
 conformance(short real)
-conformance(long "real;clients" dotnet dotnet-grpc --kills 14 --outage 30 --slow)
+conformance(long "real;clients" dotnet dotnet-grpc java --kills 14 --outage 30 --slow)

@@ -25,13 +25,14 @@ from process_cases import DAY_S, Processes, start_shifted
 from proxy import Network
 from recipe_cases import Recipes
 from retry_cases import Retries
+from scope_cases import Scopes
 from secured_cases import Secured, SecuredNode
 from transaction_cases import Transactions
 
 # Those that wait longest come first.
-CASES = (Outages, Contract, Processes, Recipes, Watches, Locks, Secured, Retries, Transactions, Keys, Sequences)
-# The CLI has only the contract, and C++ has no recipes.
-KINDS = {"cli": {Contract}, "cpp": set(CASES) - {Recipes}}
+CASES = (Outages, Contract, Scopes, Processes, Recipes, Watches, Locks, Secured, Retries, Transactions, Keys, Sequences)
+# The CLI has only the contract and scopes, and C++ has no recipes.
+KINDS = {"cli": {Contract, Scopes}, "cpp": set(CASES) - {Recipes}}
 # The cases that a library or its driver does not support. They are reported as skipped.
 UNSUPPORTED = {
     # .NET cannot send HTTP/2 through a proxy without TLS.
@@ -90,7 +91,8 @@ def run(options, directory, cleanup):
     drivers = start_drivers(options, servers.cluster, cleanup)
     together, alone, skipped = [], [], 0
     for (kind, method), driver in itertools.product(options.cases, drivers):
-        if kind not in KINDS.get(driver.language, CASES):
+        applies_to = getattr(getattr(kind, method), "applies_to", bool)
+        if kind not in KINDS.get(driver.language, CASES) or not applies_to(driver.language):
             continue
         if (name := method.removeprefix("test_")) in UNSUPPORTED.get(driver.language, ()):
             print(f"skipped {driver.language}.{name}: not supported", flush=True)

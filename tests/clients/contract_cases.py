@@ -36,6 +36,7 @@ CONTRACT = {
     # In these, an empty key is the same as none.
     "empty_watch_key": (REFUSED, {"cpp": "watches all keys", "go": "watches all keys"}),
     "empty_idempotency_key": (REFUSED, {"go": "takes effect once"}),
+    "replay_from_a_deleted_sequence": ("logs a warning", {}),
     "increment_without_a_delta": ("adds 1", {"cpp": REFUSED, "cli": REFUSED, "go": "adds 0"}),
 }
 SHORT_LEASE_MS, LEASE_MS = 3000, 12_000
@@ -257,6 +258,20 @@ class Contract(Case):
         proxy.drop(Fault.CUT)
         is_once = client.number("next", name=self.name, idempotency_key="") == 3 and proxy.dropped
         return "takes effect once" if is_once else "takes effect twice"
+
+    def replay_from_a_deleted_sequence(self):
+        def warnings():
+            return [it["level"] for it in self.driver.log if "replayed" in it["message"] and self.name in it["message"]]
+
+        self.cluster.ask("create-sequence", self.name).check_returncode()
+        numbers = [self.client.number("next", name=self.name, idempotency_key=self.name) for _ in range(2)]
+        self.assertEqual(warnings(), [])
+        for words in ["delete-sequence", self.name], ["create-sequence", self.name, "1000"]:
+            self.cluster.ask(*words).check_returncode()
+        numbers.append(self.client.number("next", name=self.name, idempotency_key=self.name))
+        self.assertEqual(numbers, [1, 1, 1])
+        wait_for(warnings, "the replay was not logged")
+        return "logs a warning" if warnings() == ["warning"] else warnings()
 
     def increment_without_a_delta(self):
         return f"adds {self.client.number('increment', key=self.name)}"

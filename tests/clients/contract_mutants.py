@@ -35,6 +35,7 @@ MUTANTS = {
     "time_to_live_of_zero": ("python/pawl/_operation.py", "0 < seconds", "0 <= seconds"),
     "empty_watch_key": ("python/pawl/_watch.py", "if key is not None and not key:", "if False:"),
     "empty_idempotency_key": ("go/idempotency.go", 'if w.key == "" {', 'if len(options) == 0 {'),
+    "replay_from_a_deleted_sequence": ("python/pawl/_caller.py", "if numbers.incarnation_ended:", "if False:"),
     "increment_without_a_delta": ("python/pawl/ops.py", "delta: int = 1", "delta: int = 0"),
 }
 

@@ -28,7 +28,52 @@ startDevServer({ flags: process.env.FLAGS.split(" ").filter(Boolean) }).then(asy
   const pawl = new PawlClient({ endpoints: [server.endpoints.grpc] });
   console.log(String(await pawl.sequences.next("orders", { create: true })));
   await pawl.close();
-  if (!process.env.WAITS) await server.close();
+  if (process.env.WAITS) setTimeout(() => {}, 600_000);
+  else if (!process.env.FORGETS) await server.close();
+});
+"""
+# Each causes the three faults.
+PYTHON_FAULTS = """
+import unittest, pawl, pawl.testing
+check = unittest.TestCase()
+with pawl.testing.DevServer(restartable=True) as server, server.client() as client:
+    check.assertEqual(client.next("orders", create=True), 1)
+    server.restart()
+    check.assertEqual(client.next("orders"), 2)
+    link = server.link()
+    with pawl.Client(link.endpoint) as far:
+        check.assertEqual(far.next("orders"), 3)
+        link.cut()
+        check.assertRaises(pawl.PawlError, far.with_options(timeout=0.3).get, "k")
+        check.assertEqual(client.next("orders"), 4)
+        link.heal()
+        check.assertEqual(far.next("orders"), 5)
+    lock = client.lock("job", lease=600).acquire()
+    server.expire_lease("job")
+    check.assertRaises(pawl.FencedError, client.with_options(guard=lock.guard).set, "k", "v")
+    check.assertRaises(pawl.NotFoundError, server.expire_lease, "job")
+"""
+TYPESCRIPT_FAULTS = """
+const assert = require("node:assert/strict");
+const { PawlClient, startDevServer } = require(process.argv[1]);
+startDevServer({ restartable: true }).then(async (server) => {
+  const link = await server.link();
+  const [near, far] = [server.endpoints.grpc, link.endpoint].map((it) => new PawlClient({ endpoints: [it] }));
+  const next = (pawl) => pawl.sequences.next("orders", { create: true });
+  assert.equal(await next(near), 1n);
+  await server.restart();
+  assert.equal(await next(far), 2n);
+  link.cut();
+  await assert.rejects(far.keys.get("k", { timeoutMs: 300 }));
+  assert.equal(await next(near), 3n);
+  link.heal();
+  assert.equal(await next(far), 4n);
+  const lock = await near.locks.acquire("job", { leaseMs: 600_000 });
+  await server.expireLease("job");
+  await assert.rejects(near.keys.set("k", "v", { guard: lock.guard }), { code: "FENCED" });
+  await assert.rejects(server.expireLease("job"), { code: "NOT_FOUND" });
+  await Promise.all([near.close(), far.close()]);
+  await server.close();
 });
 """
 
@@ -87,7 +132,21 @@ class Fixtures(Test):
         subprocess.run([HERE / "go/sdk", "test", "-c", "-vet=off", "-o", go_test, "./fixture"], cwd=HERE / "go",
                        check=True)
         cls.programs = {"python": [sys.executable, "-B", "-c", PYTHON], "typescript": ["node", "-e", TYPESCRIPT, built],
-                        "go": [go_test]}
+                        "go": [go_test, "-test.run=FirstNumber"]}
+        cls.with_faults = {"python": [sys.executable, "-B", "-c", PYTHON_FAULTS],
+                           "typescript": ["node", "-e", TYPESCRIPT_FAULTS, built], "go": [go_test, "-test.run=Faults"]}
+
+    def test_faults(self):
+        for language, command in self.with_faults.items():
+            with self.subTest(language):
+                program = self.start(*command)
+                output = program.communicate(timeout=120)
+                self.assertEqual(program.returncode, 0, output)
+                self.assertEqual(list(self.directory.iterdir()), [])
+
+    def test_an_unclosed_server_does_not_keep_node_alive(self):
+        program = self.start(*self.programs["typescript"], FORGETS="1")
+        self.assertEqual((program.communicate(timeout=60)[0], program.returncode), ("1\n", 0))
 
     def test_the_server_ends_with_its_test(self):
         for language, command in self.programs.items():

@@ -14,8 +14,8 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 from cluster import nodes  # noqa: E402
 
-LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "dotnet-grpc", "go", "cli")
-REST_LANGUAGES = ("dotnet", "go")
+LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "dotnet-grpc", "go", "java", "cli")
+REST_LANGUAGES = ("dotnet", "go", "java")
 # The deadline of calls that must succeed.
 TIMEOUT_MS = 60_000
 BUILD_TIMEOUT_S = 600

@@ -115,6 +115,27 @@ class Recipes(Case):
         client.cancel(mirror)
         wait_for(mirror.done, "the cancelled mirror did not end")
 
+    def test_mirror_lists_again_in_another_cluster(self):
+        """The second cluster's history has the cursor's position, but other changes."""
+        def fill(cluster, *keys):
+            for key in keys:
+                # The second cluster's clock would refuse a dated idempotency key.
+                cluster.ask("set", key, "1", "--space", self.driver.language + ".moved", "--idempotency-key",
+                            self.name + key).check_returncode()
+
+        def shows(*keys):
+            wait_for_event(mirror, lambda it: it["items"] == [[key, "1"] for key in keys], f"the mirror lacks {keys}")
+
+        [first], [second] = (self.driver.endpoints(it) for it in (self.servers.single, self.servers.behind))
+        proxy, client = self.proxied([first, second])
+        mirror = client.start("mirror", prefix="", space=self.driver.language + ".moved", timeout_ms=None)
+        fill(self.servers.single, "old")
+        shows("old")
+        fill(self.servers.behind, "new-a", "new-b")
+        proxy.silent = {first}
+        shows("new-a", "new-b")
+        client.cancel(mirror)
+
     def test_mirror_misses_no_write_during_its_listing(self):
         """The listing has two pages, and the keys are spread over all groups."""
         keys = [f"{self.name}{it:04}" for it in range(1100)]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Pawl.Client;
@@ -6,18 +7,25 @@ namespace Pawl.Client;
 [SuppressMessage("Design", "CA1001", Justification = "Lost stays usable after the lock ends, and has no timer.")]
 internal sealed class LockKeeper
 {
+    /// <summary>How long releasing a session waits for the work that it has told to stop.</summary>
+    private static readonly TimeSpan StopWait = TimeSpan.FromSeconds(2);
+
     private readonly PawlClient client;
     private readonly LockClaim claim;
     private readonly LockKeeper? session;
     private readonly CancellationTokenSource lost = new();
     private readonly TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource abandoned = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    /// <summary>The locks under this one, and whether a leader's work runs under each.</summary>
+    private readonly ConcurrentDictionary<LockKeeper, bool> dependents = new();
     private readonly Task holding;
     private volatile Deadline lease;
+    private int lossReports;
 
     public LockKeeper(PawlClient client, LockClaim claim, Deadline lease, LockKeeper? session)
     {
         (this.client, this.claim, this.lease, this.session) = (client, claim, lease, session);
+        session?.dependents.TryAdd(this, false);
         holding = Hold();
     }
 
@@ -26,17 +34,36 @@ internal sealed class LockKeeper
 
     public CancellationToken Lost => lost.Token;
 
+    /// <summary>Holds back the session's release until this lock's. Returns false if the lock has ended.</summary>
+    public bool BeginWork()
+    {
+        if (session is not null) session.dependents[this] = true;
+        return IsHeld;
+    }
+
     public async Task Release()
     {
         if (!released.TrySetResult()) return;
+        session?.dependents.TryRemove(this, out _);
+        LoseDependents();
         await holding.ConfigureAwait(false);
-        var release = claim.Release();
-        await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (release.Exception?.InnerException is PawlException { Code: PawlErrorCode.Fenced }) ReportLoss();
+        var work = Task.WhenAll(dependents.Where(each => each.Value).Select(each => each.Key.released.Task));
+        await work.WaitAsync(StopWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isIdle = work.IsCompleted;
+        var release = ReleaseAfter(work);
+        if (isIdle) await release.ConfigureAwait(false);
     }
 
     /// <summary>Lets the lease run out: work that has only the token needs that time to stop.</summary>
     public void Abandon() => abandoned.TrySetResult();
+
+    private async Task ReleaseAfter(Task work)
+    {
+        await work.ConfigureAwait(false);
+        var release = claim.Release();
+        await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (release.Exception?.InnerException is PawlException { Code: PawlErrorCode.Fenced }) ReportLoss();
+    }
 
     private async Task Hold()
     {
@@ -45,15 +72,23 @@ internal sealed class LockKeeper
         await Task.WhenAny(renewing, released.Task, abandoned.Task, session?.holding ?? released.Task)
             .ConfigureAwait(false);
         if (!released.Task.IsCompleted) ReportLoss();
+        session?.dependents.TryRemove(KeyValuePair.Create(this, false));
         await stop.CancelAsync().ConfigureAwait(false);
         await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    private void LoseDependents()
+    {
+        foreach (var dependent in dependents.Keys.Where(each => !each.released.Task.IsCompleted))
+            dependent.ReportLoss();
+    }
+
     private void ReportLoss()
     {
-        if (lost.IsCancellationRequested) return;
+        LoseDependents();
         // Not awaited, because the application's callbacks may block or dispose this lock.
         _ = lost.CancelAsync();
+        if (Interlocked.Increment(ref lossReports) > 1) return;
         var cause = abandoned.Task.IsCompleted ? " error=\"it was collected without being disposed\"" : "";
         client.Reporter.Warn($"lock lost name={Reporter.Quote(claim.Name)} token={claim.Token}{cause}");
     }

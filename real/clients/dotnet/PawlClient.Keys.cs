@@ -6,10 +6,16 @@ public sealed partial class PawlClient
 {
     /// <summary>Runs any operation on a key or sequence.</summary>
     public async Task<TResult> Execute<TResult>(PawlOperation<TResult> operation,
-        PawlCallOptions options = default, CancellationToken cancellationToken = default) =>
-        operation.FitsRoute
-            ? await Call<TResult>(operation.Route, operation, options, cancellationToken).ConfigureAwait(false)
-            : (await Transact([], [operation], null, options, cancellationToken).ConfigureAwait(false)).Of(operation);
+        PawlCallOptions options = default, CancellationToken cancellationToken = default)
+    {
+        if (!operation.FitsRoute)
+            return (await Transact([], [operation], null, options, cancellationToken).ConfigureAwait(false))
+                .Of(operation);
+        var result = await Call<TResult>(operation.Route, operation, options, cancellationToken).ConfigureAwait(false);
+        if ((object)operation is ReserveSequence reserve && result is PawlSequenceRange range)
+            WarnOfReplay(reserve, range);
+        return result;
+    }
 
     /// <summary>Reads a key. Returns null if it does not exist.</summary>
     public async Task<PawlEntry?> Get(PawlBytes key,

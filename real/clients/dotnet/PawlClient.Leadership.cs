@@ -16,6 +16,11 @@ public sealed partial class PawlClient
         while (true)
         {
             var held = await Campaign(name, expiry, options, cancellationToken).ConfigureAwait(false);
+            if (!held.BeginWork())
+            {
+                await held.DisposeAsync().ConfigureAwait(false);
+                continue;
+            }
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, cancellationToken);
             async Task Work() => await work(held, stop.Token).ConfigureAwait(false);
             var outcome = Work();

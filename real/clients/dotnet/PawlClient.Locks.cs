@@ -16,6 +16,10 @@ public sealed partial class PawlClient
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(retry, TimeSpan.Zero);
         if (wait != Timeout.InfiniteTimeSpan) ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
+        // The cluster may still have a session that has ended here, while the work under it stops.
+        if (options.Session is { IsAcquired: true, IsHeld: false } ended && !Closed.IsCancellationRequested)
+            throw new PawlException(PawlErrorCode.Fenced, PawlCertainty.DidNotHappen,
+                $"the session {ended.Name} has ended");
         var waiting = new Deadline(wait);
         var isUnlimited = wait == Timeout.InfiniteTimeSpan || Options.Timeout == Timeout.InfiniteTimeSpan;
         var deadline = new Deadline(

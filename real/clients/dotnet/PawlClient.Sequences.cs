@@ -48,5 +48,11 @@ public sealed partial class PawlClient
     /// <summary>Creates an allocator that reserves blocks of an existing sequence, starting at its first use.</summary>
     public PawlAllocator CreateAllocator(string name, long blockSize = 1000) => new(this, name, blockSize);
 
+    private void WarnOfReplay(ReserveSequence reserve, PawlSequenceRange range)
+    {
+        if (range.IncarnationEnded)
+            Reporter.Warn($"replayed numbers of a deleted or altered sequence name={Reporter.Quote(reserve.Name)}");
+    }
+
     private sealed record SequencePage(PawlSequence[] Sequences, bool More);
 }

@@ -20,7 +20,11 @@ public sealed partial class PawlClient
         };
         var reply = await Call<StepsReply>(new("POST", "transactions", "Store/Txn"), message, options,
             cancellationToken).ConfigureAwait(false);
-        return new(reply.TookElse ? elseSteps : thenSteps, reply);
+        var branch = reply.TookElse ? elseSteps : thenSteps;
+        var results = new PawlResults(branch, reply);
+        for (var index = 0; index < branch.Length; index++)
+            if (branch[index] is ReserveSequence reserve) WarnOfReplay(reserve, results.At<PawlSequenceRange>(index));
+        return results;
     }
 
     /// <summary>

@@ -49,11 +49,17 @@ public sealed class PawlLock : IAsyncDisposable
         await claim.Proclaim(owner, options, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Releases the lock. It does not throw: a lock that cannot be released expires.</summary>
+    /// <summary>
+    /// Releases the lock. It does not throw: a lock that cannot be released expires. A session first signals the loss
+    /// of the locks under it, and waits up to two seconds for the work that Lead runs under them. If that goes on, the
+    /// session is released after it, in the background.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
         if (keeper is not null) await keeper.Release().ConfigureAwait(false);
         GC.KeepAlive(session);
     }
+
+    internal bool BeginWork() => keeper?.BeginWork() ?? false;
 }

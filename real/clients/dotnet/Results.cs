@@ -14,7 +14,11 @@ public sealed record PawlDeletedSequence(ulong Incarnation);
 
 /// <summary>The values Start, Start + Increment and so on, up to and including End.</summary>
 public sealed record PawlSequenceRange([property: JsonPropertyName("first")] long Start,
-    [property: JsonPropertyName("last")] long End, long Count, long Increment, ulong Revision);
+    [property: JsonPropertyName("last")] long End, long Count, long Increment, ulong Revision)
+{
+    /// <summary>A replay under an idempotency key, whose sequence has since been deleted or altered.</summary>
+    public bool IncarnationEnded { get; init; }
+}
 
 /// <summary>A key with its value, and the revision and hybrid timestamp of its last change.</summary>
 public sealed record PawlEntry(PawlBytes Key, PawlBytes Value, ulong Revision, ulong Timestamp)

@@ -40,6 +40,10 @@ func (c *Client) lock(ctx context.Context, op LockOp, waits bool) (*Lock, error)
 	} else if op.Lease == 0 && op.Session == nil {
 		op.Lease = 30 * time.Second
 	}
+	if op.Session != nil && op.Session.Err() != nil && c.open.Err() == nil {
+		// The cluster may still have the session, while its functions stop.
+		return nil, newError(ErrFenced, "the session of the lock %q has ended", op.Name)
+	}
 	if !c.addClaim() {
 		return nil, errClientClosed()
 	}
@@ -158,7 +162,15 @@ func (c *claim) renew(ctx context.Context, lease time.Duration) error {
 
 // release continues through an outage, because a long lease or a session could outlast that.
 func (c *claim) release() error {
-	return c.client.retry(c.client.cleanup,
+	client, ctx := c.client, c.client.cleanup
+	if client.open.Err() != nil {
+		// A function may outlast Close, so its lock needs time of its own, and a new connection.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.Background(), client.config.AttemptTimeout)
+		defer cancel()
+		defer client.closeAgain()
+	}
+	return client.retry(ctx,
 		call{route: "POST locks/{name}:release", message: c.message(), write: c.client.newWrite()})
 }
 

@@ -45,6 +45,9 @@ func New(config Config) (*Client, error) {
 
 // Close ends running calls with [ErrClosed], cancels the contexts of all locks and releases them. It waits for at most
 // one AttemptTimeout; a lock that it could not release expires. The error is always nil.
+//
+// A lock under [Client.Lead] or [Lock.Run] is released only when its function has returned, for which Close waits up
+// to two seconds more. Close cannot see other work under a lock, so stop that first.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	c.endOpen()
@@ -54,6 +57,13 @@ func (c *Client) Close() error {
 	c.endCleanup()
 	c.endpoints.close()
 	return nil
+}
+
+// closeAgain drops the connections that were made after Close had ended.
+func (c *Client) closeAgain() {
+	if c.cleanup.Err() != nil {
+		c.endpoints.close()
+	}
 }
 
 // addClaim makes Close wait for claims.Done. It returns false if the client is closed.

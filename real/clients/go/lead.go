@@ -9,9 +9,9 @@ import (
 // restartPause separates the attempts of Lead and Mirror after a failure.
 const restartPause = 500 * time.Millisecond
 
-// Lead waits for a lock and calls work, whose context ends when the lock is lost or ctx ends. It releases the lock
-// when work has returned. If the lock was lost by then, Lead discards the result and campaigns again, through any
-// outage. Otherwise it returns the result of work.
+// Lead waits for a lock and calls work, whose context ends when the lock is lost, ctx ends or the client is closed. It
+// releases the lock when work has returned. If the lock was lost by then, Lead discards the result and campaigns again,
+// through any outage. Otherwise it returns the result of work.
 func (c *Client) Lead(ctx context.Context, op LockOp, work func(context.Context, *Lock) error) error {
 	for {
 		lock, err := c.Lock(ctx, op)
@@ -25,22 +25,6 @@ func (c *Client) Lead(ctx context.Context, op LockOp, work func(context.Context,
 			return err
 		}
 	}
-}
-
-func (l *Lock) run(ctx context.Context, work func(context.Context, *Lock) error) (wasLost bool, err error) {
-	working, stop := context.WithCancel(l.ctx)
-	defer func() {
-		stop()
-		wasLost = errors.Is(l.Unlock(l.ctx), ErrLockLost)
-	}()
-	go func() {
-		select {
-		case <-ctx.Done():
-			stop()
-		case <-working.Done():
-		}
-	}()
-	return false, work(working, l)
 }
 
 // mayRecover reports whether waiting can cure an error. Credentials that have worked may be in the middle of a change.

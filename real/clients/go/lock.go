@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -25,6 +26,9 @@ type Lock struct {
 	err        *Error
 	dependents map[*Lock]bool // The locks whose session this is.
 
+	hasScope atomic.Bool // Run has begun, and Unlock has not.
+	scopes   scopeCount  // Its own, and those of its dependents.
+
 	releaseOnce sync.Once
 	released    chan struct{}
 	releaseErr  error
@@ -37,11 +41,18 @@ func (valuesOf) Deadline() (time.Time, bool) { return time.Time{}, false }
 func (valuesOf) Done() <-chan struct{}       { return nil }
 func (valuesOf) Err() error                  { return nil }
 
+// endsWith is a key in the contexts that end with a lock.
+type endsWith struct{ lock *Lock }
+
 // hold takes over the caller's share of Client.claims.
 func hold(ctx context.Context, claim *claim, leaseStart time.Time) *Lock {
 	c := claim.client
 	l := &Lock{claim: claim, leaseStart: leaseStart, dependents: map[*Lock]bool{}, released: make(chan struct{})}
-	l.ctx, l.cancel = withCancelCause(valuesOf{ctx})
+	ctx = context.WithValue(valuesOf{ctx}, endsWith{l}, true)
+	if session := claim.op.Session; session != nil {
+		ctx = context.WithValue(ctx, endsWith{session}, true)
+	}
+	l.ctx, l.cancel = withCancelCause(ctx)
 	removeFromSession := l.addToSession()
 	go func() {
 		defer removeFromSession()
@@ -60,8 +71,10 @@ func hold(ctx context.Context, claim *claim, leaseStart time.Time) *Lock {
 		if err := l.Err(); errors.Is(err, ErrLockLost) {
 			// No release yet: the holder needs the rest of the lease to stop.
 			l.logLoss(err)
-		} else {
+		} else if l.scopes.endSoon(context.Background()) {
 			l.release()
+		} else {
+			go l.release() // Close waits no longer.
 		}
 	}()
 	return l
@@ -117,7 +130,6 @@ func (l *Lock) end(reason *Error) error {
 	default:
 		return nil
 	}
-	l.cancel(asCause(l.err))
 	for dependent := range l.dependents {
 		if dependent.claim.client.open.Err() != nil {
 			dependent.cancel(asCause(errClientClosed()))
@@ -125,6 +137,7 @@ func (l *Lock) end(reason *Error) error {
 			dependent.cancel(asCause(dependent.sessionEnded()))
 		}
 	}
+	l.cancel(asCause(l.err))
 	return l.err
 }
 
@@ -171,19 +184,32 @@ func (l *Lock) logLoss(err error) {
 }
 
 // Unlock cancels the lock's context and releases the lock. It returns [ErrLockLost] if the lock was lost before.
-// If ctx ends first, or has already ended, the release continues in the background. Unlock may be called repeatedly.
+// If ctx ends first, or has already ended, the release continues in the background. Of a ctx that is derived from the
+// lock's, only the deadline counts. Unlock may be called repeatedly.
+//
+// A session is released only when the functions that [Lock.Run] or [Client.Lead] run under it have returned. Unlock
+// cancels their contexts and waits up to two seconds for them; after that, the release follows in the background.
 func (l *Lock) Unlock(ctx context.Context) error {
 	c := l.claim.client
-	if ctx == l.ctx {
-		ctx = context.Background()
+	if ctx.Value(endsWith{l}) != nil {
+		deadline, hasDeadline := ctx.Deadline()
+		if ctx = context.Background(); hasDeadline {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithDeadline(ctx, deadline)
+			defer cancel()
+		}
 	}
 	reason := l.end(newError(ErrClosed, "the lock %q was unlocked", l.claim.op.Name))
+	l.leaveScope()
 	go l.release()
 	if errors.Is(reason, ErrLockLost) {
 		return reason
 	}
 	ctx, cancel := c.withTimeout(ctx, 0)
 	defer cancel()
+	if !l.scopes.endSoon(ctx) && ctx.Err() == nil {
+		return nil
+	}
 	select {
 	case <-l.released:
 	case <-ctx.Done():
@@ -199,6 +225,7 @@ func (l *Lock) Unlock(ctx context.Context) error {
 func (l *Lock) release() {
 	l.releaseOnce.Do(func() {
 		defer close(l.released)
+		<-l.scopes.ended()
 		if l.releaseErr = l.claim.release(); errors.Is(l.releaseErr, ErrFenced) {
 			l.releaseErr = l.lost(l.releaseErr)
 			if !errors.Is(l.Err(), ErrLockLost) {

@@ -61,6 +61,8 @@ func (c *Client) retry(ctx context.Context, call call) error {
 		}
 		if last = result.failure; last == nil {
 			c.hasSucceeded.Store(true)
+			block, _ := call.reply.(*Block)
+			c.warnOfReplay(call.message, block)
 			return nil
 		}
 		if call.write != nil {

@@ -47,7 +47,12 @@ type ReserveOp struct {
 }
 
 // Block stands for the values First, First + Increment and so on, up to and including Last.
-type Block struct{ First, Last, Count, Increment int64 }
+type Block struct {
+	First, Last, Count, Increment int64
+
+	// The values are a replay under an idempotency key, and their sequence has since been deleted or altered.
+	IncarnationEnded bool
+}
 
 // GetSequenceOp reads a sequence.
 type GetSequenceOp struct{ Name string }
@@ -87,6 +92,14 @@ func (o Operations) Next(ctx context.Context, op NextOp, options ...WriteOption)
 // Reserve allocates consecutive values atomically.
 func (o Operations) Reserve(ctx context.Context, op ReserveOp, options ...WriteOption) (Block, error) {
 	return run[Block](ctx, o.executor, op, options)
+}
+
+// warnOfReplay takes a NextOp or ReserveOp. The block is nil for other operations.
+func (c *Client) warnOfReplay(op any, block *Block) {
+	if block != nil && block.IncarnationEnded {
+		fields, _ := wireEncode(op) // It has been sent, so it is valid.
+		c.config.Logger.Warn("replayed numbers of a deleted or altered sequence", "name", fields["name"])
+	}
 }
 
 // GetSequence reads a sequence, or fails with [ErrNotFound].

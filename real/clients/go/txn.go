@@ -50,5 +50,13 @@ func (c *Client) Txn(ctx context.Context, op TxnOp, options ...WriteOption) (Txn
 	if op.Else != nil {
 		message["else_branch"] = wireMessage{"steps": encodeSteps(op.Else)}
 	}
-	return request[TxnResult](ctx, c, txnRoute, message, options)
+	result, err := request[TxnResult](ctx, c, txnRoute, message, options)
+	steps := op.Then
+	if result.TookElse {
+		steps = op.Else
+	}
+	for i := 0; i < len(steps) && i < len(result.Results); i++ {
+		c.warnOfReplay(steps[i], result.Results[i].Reserve)
+	}
+	return result, err
 }

@@ -1,7 +1,10 @@
 // The conformance driver of the C++ client. The protocol is in tests/clients/README.md.
 
+#include <unistd.h>
+
 #include <cctype>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <map>
 #include <mutex>
@@ -129,6 +132,7 @@ class Handler {
     if (op == "next") return number_reply(client_.next(name_, options_).value());
     if (op == "current") return number_reply(client_.get_sequence(name_, options_).value().current);
     if (op == "drain") return number_reply(drain_ids(*allocator(), in_.at("count")));
+    if (op == "scope") return scope();
     if (op == "increment" && !in_.contains("delta"))
       return {{"value", client_.call(store::IncrementKeyRequest{.key = key_}, options_).value().number}};
     if (op == "increment")
@@ -309,6 +313,21 @@ class Handler {
     const std::stop_token lost = connected_.locks.at(in_.at("handle"))->lock.lost();
     connected_.locks.remove(in_.at("handle"));
     return {{"lost", lost.stop_requested()}};
+  }
+
+  Json scope() {
+    options_.guard = guard_in("under");
+    std::optional lock = client_.lock(name_, {Millis(in_.value("lease_ms", 0))}, options_).value();
+    const std::int64_t id = in_.at("id");
+    emit({{"id", id}, {"event", {{"entered", to_string(lock->token())}}}});
+    if (in_.value("action", "") == "fork" && ::fork() == 0) {
+      lock.reset();
+      std::_Exit(0);
+    }
+    const std::stop_callback on_loss(lock->lost(),
+                                     [id] { emit({{"id", id}, {"event", {{"stopping", true}}}}); });
+    while (!std::filesystem::exists(in_.value("until_file", ""))) std::this_thread::sleep_for(Millis(20));
+    return Json::object();
   }
 
   Json ignore_error() {

@@ -16,7 +16,7 @@ import pawl
 from pawl import conditions, ops
 
 ASYNC = "--asyncio" in sys.argv
-clients, allocators, locks, cancels, tasks = {}, {}, {}, {}, set()
+clients, endpoints, allocators, locks, cancels, tasks = {}, {}, {}, {}, {}, set()
 output = threading.Lock()
 
 
@@ -65,6 +65,7 @@ def connect(request):
         options["attempt_timeout"] = request["attempt_timeout_ms"] / 1000
     if "ca" in request:
         options["tls"] = pawl.Tls(request["ca"], request.get("cert"), request.get("cert_key"))
+    endpoints[request["client"]] = request["endpoints"]
     clients[request["client"]] = (pawl.AsyncClient if ASYNC else pawl.Client)(request["endpoints"], **options)
 
 
@@ -166,6 +167,64 @@ async def lead(client, request, cancel):
     await call(client.lead, request["name"], awaitable if ASYNC else blocking, lease=request["lease_ms"] / 1000)
 
 
+async def scope(client, request):
+    action, name, lease = request.get("action"), request["name"], request["lease_ms"] / 1000
+    entered, told = threading.Event(), threading.Event()
+
+    def begin(lock):
+        send(request, event={"entered": text(lock.token)})
+        entered.set()
+        if action == "fork" and os.fork() == 0:
+            try:
+                asyncio.run(lock.__aexit__()) if ASYNC else lock.__exit__()
+            finally:
+                os._exit(0)
+
+    def goes_on(must_stop):
+        if must_stop and not told.is_set():
+            told.set()
+            send(request, event={"stopping": True})
+        return not os.path.exists(request["until_file"])
+
+    def blocking(lock):
+        begin(lock)
+        if action == "close":
+            client.close()
+        while goes_on(lock.lost.is_set()):
+            time.sleep(0.02)
+
+    async def awaitable(lock):
+        begin(lock)
+        is_cancelled = False
+        if action == "close":
+            with contextlib.suppress(asyncio.CancelledError):
+                await client.close()
+        while goes_on(is_cancelled or lock.lost.is_set()):
+            try:
+                await asyncio.sleep(0.02)
+            except asyncio.CancelledError:
+                is_cancelled = True
+
+    def block():
+        with client.lock(name, lease=lease) as lock:
+            blocking(lock)
+
+    async def run(owner):
+        if request["kind"] == "lead":
+            await call(owner.lead, name, awaitable if ASYNC else blocking, lease=lease)
+        elif ASYNC:
+            async with owner.lock(name, lease=lease) as lock:
+                await awaitable(lock)
+        else:
+            await call(block)
+
+    async def leave_it_running():
+        spawn(run(pawl.AsyncClient(endpoints[request["client"]])))
+        await asyncio.to_thread(entered.wait)
+
+    await (asyncio.to_thread(asyncio.run, leave_it_running()) if action == "end_loop" else run(client))
+
+
 async def mirror(client, request):
     copy = await call(client.mirror(request["prefix"], space=request.get("space", "")).start)
     try:
@@ -195,10 +254,11 @@ async def watch(client, request):
 async def perform(request, cancel):
     if request["op"] == "connect":
         return connect(request)
-    guard, session = (locks[request[name]].guard if name in request else None for name in ("guard", "session"))
+    guard, under, session = (locks[request[it]].guard if it in request else None
+                             for it in ("guard", "under", "session"))
     client = clients[request["client"]].with_options(
         timeout=request["timeout_ms"] / 1000 if "timeout_ms" in request else None,
-        idempotency_key=request.get("idempotency_key"), guard=guard, cancel=cancel)
+        idempotency_key=request.get("idempotency_key"), guard=guard or under, cancel=cancel)
     name, key = request.get("name"), request.get("key")
     match request["op"]:
         case "close":
@@ -260,6 +320,8 @@ async def perform(request, cancel):
             return {"lost": locks[request["handle"]].lost.is_set()}
         case "lead":
             await lead(client, request, cancel)
+        case "scope":
+            await scope(client, request)
         case "mirror":
             await mirror(client, request)
         case "ignore_error":

@@ -67,6 +67,8 @@ class PackageTest(ClusterTest):
             self.run_in(project, PYTHON, cases, endpoint, str(nodes.free_ports(1)[0]))
         with self.subTest("fork"):
             self.run_in(project, PYTHON, shutil.copy(HERE / "fork_cases.py", project), endpoint)
+        with self.subTest("gevent, freezegun and signals"):
+            self.run_in(project, PYTHON, shutil.copy(HERE / "patched_cases.py", project), endpoint)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
 // The conformance driver. tests/clients/README.md describes its protocol.
+import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, PawlClient, PawlError, text, type BlockAllocator, type CallOptions, type Lock } from "pawl-client";
@@ -12,7 +13,7 @@ type Request =
   & Partial<Record<"ca" | "cert" | "cert_key" | "user" | "token" | "idempotency_key" | "guard" | "session", string>>
   & Partial<Record<"initial" | "increment" | "max" | "password_file" | "token_file" | "proxy" | "owner", string>>
   & Partial<Record<"in_memory" | "ephemeral", boolean> & Record<"space" | "delta" | "until", string>>
-  & Partial<Record<"ordered" | "batch", boolean>>
+  & Partial<Record<"ordered" | "batch", boolean> & Record<"kind" | "action" | "under" | "until_file", string>>
   & { steps: { key: string; value?: string }[] };
 
 const clients = new Map<string, PawlClient>();
@@ -169,6 +170,18 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
       write({ id, event: { stopped: token } });
     }
   }, { signal: options.signal, leaseMs }),
+  async scope(pawl, { id, name, kind, action, under, until_file: untilFile = "", lease_ms: leaseMs }, options) {
+    const work = async (signal: AbortSignal, { token }: Lock) => {
+      write({ id, event: { entered: token } });
+      signal.addEventListener("abort", () => write({ id, event: { stopping: true } }));
+      if (action === "close") await pawl.close();
+      while (!existsSync(untilFile)) await sleep(20);
+    };
+    const fields = { signal: options.signal, leaseMs, guard: guardOf(under) };
+    if (kind === "lead") return pawl.locks.lead(name, work, fields);
+    await using lock = await pawl.locks.acquire(name, fields);
+    await work(lock.signal, lock);
+  },
   async mirror(pawl, { id, prefix, space }, options) {
     using mirror = await pawl.keys.mirror({ ...options, prefix, space });
     for await (const entries of mirror.snapshots()) {

@@ -19,6 +19,10 @@ namespace {
 /// While other nodes respond there is no hold, and many calls would otherwise flood the one that has failed.
 constexpr Duration kReconnectDelayMin = milliseconds(20);
 
+/// The first use of OpenSSL decides whether it frees its state at exit, and may be the application's. So this
+/// runs before main() and before the constructors of the application's globals.
+[[gnu::constructor(1000)]] void keep_openssl_from_the_start() { real::keep_openssl_at_exit(); }
+
 bool is_host_and_port(const std::string& address) {
   const std::size_t colon = address.rfind(':');
   if (colon == 0 || colon == std::string::npos || address.find_first_of("/, ") != std::string::npos)
@@ -52,7 +56,6 @@ Endpoints::Endpoints(const ClientOptions& options, Settings settings)
       connect_timeout_(settings.connect_timeout),
       reporter_(options),
       credentials_(std::make_shared<const Credentials>(std::move(settings.credentials))) {
-  if (options.tls) real::keep_openssl_at_exit();
   for (const std::string& address : options.endpoints) {
     nodes_.push_back({address});
     // A proxy resolves names itself.

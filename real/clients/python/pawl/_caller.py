@@ -2,7 +2,6 @@
 
 import asyncio
 import secrets
-import time
 import uuid
 from collections.abc import Coroutine
 from dataclasses import dataclass, replace
@@ -11,7 +10,7 @@ from typing import Any, TypeVar
 from . import ops
 from ._backoff import Backoff
 from ._connection import ConnectionFailed
-from ._deadline import CancelToken, Deadline, now
+from ._deadline import CancelToken, Deadline, now, unix_ms
 from ._operation import Operation
 from ._state import log
 from ._transport import Transport
@@ -29,22 +28,28 @@ _RESTART_PAUSE_SECONDS = 0.5
 _CLOCK_SCRIPT = "local now = redis.call('time') return now[1] * 1000 + math.floor(now[2] / 1000)"
 
 
-def _unix_ms() -> int:
-    return time.time_ns() // 1_000_000
-
-
-def _key_at(unix_ms: int) -> str:
-    return str(uuid.UUID(int=unix_ms << 80 | 7 << 76 | secrets.randbits(12) << 64 | 2 << 62 | secrets.randbits(62)))
+def _key_at(time_ms: int) -> str:
+    return str(uuid.UUID(int=time_ms << 80 | 7 << 76 | secrets.randbits(12) << 64 | 2 << 62 | secrets.randbits(62)))
 
 
 def new_idempotency_key() -> str:
     """Returns a UUIDv7. Its timestamp lets the cluster tell a late retry from a new request."""
-    return _key_at(_unix_ms())
+    return _key_at(unix_ms())
 
 
 def needs_pause(error: PawlError) -> bool:
     """The transport paces attempts that get no connection."""
     return not isinstance(error, ConnectionFailed) or error.certainty is not Certainty.DID_NOT_HAPPEN
+
+
+def _warn_of_replays(request: Any, reply: Any) -> None:
+    allocations = [(request, reply)] if reply.DESCRIPTOR.name == "ReserveReply" else []
+    if reply.DESCRIPTOR.name == "TxnReply":
+        steps = request.else_branch.steps if reply.took_else else request.steps
+        allocations = [(step.reserve, result.reserve) for step, result in zip(steps, reply.results)]
+    for reserve, numbers in allocations:
+        if numbers.incarnation_ended:
+            log.warning("replayed numbers of a deleted or altered sequence name=%r", reserve.name)
 
 
 @dataclass
@@ -96,18 +101,24 @@ class Caller:
         return self.shared_key or WriteKey(self._new_key(), is_generated=True)
 
     def _new_key(self) -> str:
-        return _key_at(_unix_ms() + self.transport.clock_offset_ms)
+        return _key_at(unix_ms() + self.transport.clock_offset_ms)
 
-    def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    def spawn(self, work: Coroutine[Any, Any, T], *, delays_close: bool = True) -> asyncio.Task[T]:
         task = asyncio.create_task(work)
-        self.transport.tasks.add(task)
-        task.add_done_callback(self.transport.tasks.discard)
+        self.transport.tasks[task] = delays_close
+        task.add_done_callback(self._forget)
         return task
+
+    def _forget(self, task: asyncio.Task[Any]) -> None:
+        self.transport.tasks.pop(task, None)
+        # A lock whose scope outlasts the client connects again for its release.
+        if self.closed.cancelled and not self.transport.tasks:
+            self.transport.disconnect()
 
     async def close(self) -> None:
         self.closed.cancel()
-        if self.transport.tasks:
-            await asyncio.wait(self.transport.tasks)
+        while tasks := [task for task, delays_close in self.transport.tasks.items() if delays_close]:
+            await asyncio.wait(tasks)
         self.transport.disconnect()
 
     async def call(self, operation: Operation[T], deadline: Deadline | None = None, *, keyed: bool = True) -> T:
@@ -122,17 +133,18 @@ class Caller:
             if not (key and key.is_generated and error.code in _MISDATED and await self._replace(key, deadline)):
                 raise
             reply = await self._retry(operation._method, request, key, deadline)
+        _warn_of_replays(request, reply)
         return operation._decode(reply)
 
     async def _replace(self, key: WriteKey, deadline: Deadline) -> bool:
         """Adopts the cluster's clock. A new key is safe only if the old one cannot have taken effect."""
         try:
-            unix_ms = await self.call(ops.run_script(_CLOCK_SCRIPT), deadline, keyed=False)
+            cluster_ms = await self.call(ops.run_script(_CLOCK_SCRIPT), deadline, keyed=False)
         except PawlError:
             return False
-        if not isinstance(unix_ms, int):
+        if not isinstance(cluster_ms, int):
             return False
-        self.transport.clock_offset_ms = unix_ms - _unix_ms()
+        self.transport.clock_offset_ms = cluster_ms - unix_ms()
         log.warning("using the cluster's clock for idempotency keys offset_ms=%d", self.transport.clock_offset_ms)
         if not key.may_have_happened:
             key.value = self._new_key()

@@ -8,7 +8,7 @@ from typing import Any, Self, TypeVar
 
 from . import _leader, _transaction
 from ._allocator import Allocator, AsyncAllocator
-from ._blocking import Runner
+from ._blocking import Runner, Stalled
 from ._caller import Caller
 from ._credentials import Credentials, Path, Tls
 from ._deadline import CancelToken
@@ -21,9 +21,12 @@ from ._state import ConnectionState, StateReporter
 from ._transaction import AsyncTransaction, Transaction
 from ._transport import Transport
 from ._watch import AsyncWatch, Watch
+from .errors import PawlError, _typed
 from .results import Entry, Guard, Holder
 
 T = TypeVar("T")
+# A fork can hold the background thread up for some seconds, which must not end a watch or a wait for a lock.
+_PATIENCE_SECONDS_MIN = 10
 
 
 class _Options:
@@ -90,7 +93,10 @@ class AsyncClient(_Options, AsyncCalls):
 
     async def lead(self, name: str, work: Callable[[AsyncLock], Awaitable[T]], *, lease: float = 10,
                    owner: str = "") -> T:
-        """Waits for a lock, and returns the result of `work`. A loss cancels `work`, and starts a new campaign."""
+        """Waits for a lock, and returns the result of `work`. A loss cancels `work`, and starts a new campaign.
+
+        Closing the client or cancelling its CancelToken also cancels `work`. The lock is released after it has ended.
+        """
         return await _leader.lead_async(self._caller, lambda: self.lock(name, lease=lease, owner=owner), work)
 
     def mirror(self, prefix: Data = b"", *, space: str = "") -> AsyncMirror:
@@ -122,7 +128,11 @@ class AsyncClient(_Options, AsyncCalls):
                     raise
 
     async def close(self) -> None:
-        """Cancels calls and watches, releases locks, and disconnects."""
+        """Cancels calls and watches, sets `lost` on all locks, and disconnects.
+
+        A lock in `async with` or `lead` is released when that has ended, for which this waits up to two seconds.
+        Other locks are released at once.
+        """
         await self._caller.close()
 
     async def __aenter__(self) -> Self:
@@ -137,10 +147,15 @@ class Client(_Options, Calls):
 
     @property
     def _run(self) -> Runner:
-        return Runner()
+        return Runner(max(self._caller.timeout, _PATIENCE_SECONDS_MIN))
 
     def execute(self, operation: Operation[T]) -> T:
-        return self._run(self._caller.call(operation))
+        caller = self._caller.keyed() if hasattr(operation._request, "idempotency_key") else self._caller
+        try:
+            return Runner(caller.timeout)(caller.call(operation))
+        except Stalled as stall:
+            key = caller.shared_key
+            raise _typed(PawlError("TIMED_OUT", str(stall)), key is not None, key.value if key else None) from None
 
     def scan(self, prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "", revision: int = 0,
              page_size: int = 1000, ephemeral: bool = False) -> Iterator[Entry]:
@@ -168,7 +183,8 @@ class Client(_Options, Calls):
     def lead(self, name: str, work: Callable[[Lock], T], *, lease: float = 10, owner: str = "") -> T:
         """Waits for a lock, and returns the result of `work`, which must return when `lock.lost` is set.
 
-        After a loss, this discards the result or exception of `work`, and campaigns again.
+        After a loss, this discards the result or exception of `work`, and campaigns again. Closing the client or
+        cancelling its CancelToken also sets `lock.lost`. The lock is released after `work` has returned.
         """
         if inspect.iscoroutinefunction(work):
             raise TypeError("an async function needs AsyncClient.lead")
@@ -205,7 +221,11 @@ class Client(_Options, Calls):
                     raise
 
     def close(self) -> None:
-        """Cancels calls and watches, releases locks, and disconnects."""
+        """Cancels calls and watches, sets `lost` on all locks, and disconnects.
+
+        A lock in `with` or `lead` is released when that has ended, for which this waits up to two seconds. Other
+        locks are released at once.
+        """
         self._run(self._caller.close())
 
     def __enter__(self) -> Self:

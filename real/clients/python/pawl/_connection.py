@@ -6,6 +6,8 @@ No coroutine refers to a gRPC object, so that all of them can be freed before a 
 import asyncio
 import queue
 import threading
+import time
+import types
 from typing import Any
 
 import grpc
@@ -131,9 +133,10 @@ class Connection:
         if deadline.over:
             error = deadline.error()
             raise Interrupted(error.code, error.detail)
+        # gRPC adds its timeout to time.time(), which a test may have frozen. The wait below ends the call anyway.
+        limit = min(timeout, deadline.left) if isinstance(time.time, types.BuiltinFunctionType) else None
         with runtime.gate:
-            call = UnaryCall(self._open().unary_unary(path).future(request, min(timeout, deadline.left), metadata),
-                             writes)
+            call = UnaryCall(self._open().unary_unary(path).future(request, limit, metadata), writes)
         try:
             await deadline.wait(timeout, call.result)
             result = call.result.result() if call.result.done() else _no_response(deadline)

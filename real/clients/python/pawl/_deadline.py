@@ -9,12 +9,17 @@ from typing import Any
 
 from .errors import NotAppliedError
 
-_CLOCK: int | None = getattr(time, "CLOCK_BOOTTIME", None)
+# Libraries such as freezegun replace time.monotonic and time.time, but not clock_gettime.
+_CLOCK: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
 
 
 def now() -> float:
     """Monotonic seconds. On Linux they include system suspend, during which leases keep running."""
     return time.monotonic() if _CLOCK is None else time.clock_gettime(_CLOCK)
+
+
+def unix_ms() -> int:
+    return (time.time_ns() if _CLOCK is None else time.clock_gettime_ns(time.CLOCK_REALTIME)) // 1_000_000
 
 
 def resolve(future: asyncio.Future[Any], value: object = None) -> None:
@@ -24,7 +29,7 @@ def resolve(future: asyncio.Future[Any], value: object = None) -> None:
 
 
 class CancelToken:
-    """Cancels calls from any thread. They raise a PawlError with the code CANCELLED."""
+    """Cancels calls from any thread or signal handler. They raise a PawlError with the code CANCELLED."""
 
     def __init__(self) -> None:
         self._cancelled = False

@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from ._caller import Caller
-from ._lock import AsyncLock, Lock
+from ._lock import AsyncLock, Lock, Scope
 from ._state import log
 from .errors import PawlError
 
@@ -23,7 +23,7 @@ def lead(caller: Caller, new_lock: Callable[[], Lock], work: Callable[[Lock], T]
     while True:
         lock = new_lock()
         try:
-            lock.acquire()
+            lock._enter(Scope.LEADER)
         except PawlError as error:
             lock._run(_pause_or_raise(caller, lock._claim.name, error))
             continue
@@ -33,9 +33,9 @@ def lead(caller: Caller, new_lock: Callable[[], Lock], work: Callable[[Lock], T]
             finally:
                 lock.release()
         except Exception:
-            if not lock.lost.is_set():
+            if not lock._claim.lost.cancelled:
                 raise
-        if not lock.lost.is_set():
+        if not lock._claim.lost.cancelled:
             return result
 
 
@@ -43,7 +43,7 @@ async def lead_async(caller: Caller, new_lock: Callable[[], AsyncLock], work: Ca
     while True:
         lock = new_lock()
         try:
-            await lock.acquire()
+            await lock._enter(Scope.LEADER)
         except PawlError as error:
             await _pause_or_raise(caller, lock._claim.name, error)
             continue
@@ -51,8 +51,11 @@ async def lead_async(caller: Caller, new_lock: Callable[[], AsyncLock], work: Ca
             working = await _work_until_loss(lock, work)
         finally:
             await lock.release()
-        if not lock.lost.is_set():
-            return working.result()
+        if lock._claim.lost.cancelled:
+            continue
+        if working.cancelled() and lock.lost.is_set():
+            raise caller.deadline().error()  # The CancelToken has stopped the work.
+        return working.result()
 
 
 async def _work_until_loss(lock: AsyncLock, work: Callable[[AsyncLock], Awaitable[T]]) -> asyncio.Future[T]:
@@ -61,7 +64,9 @@ async def _work_until_loss(lock: AsyncLock, work: Callable[[AsyncLock], Awaitabl
     try:
         await asyncio.wait([working, loss], return_when=asyncio.FIRST_COMPLETED)
     finally:
-        loss.cancel()
-        working.cancel()
+        # The end of the event loop has cancelled both already, and a second time would cut the work's cleanup short.
+        if not loss.cancelling():
+            loss.cancel()
+            working.cancel()
         await asyncio.gather(working, return_exceptions=True)
     return working

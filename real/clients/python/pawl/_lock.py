@@ -2,9 +2,12 @@
 
 import asyncio
 import contextlib
+import enum
 import math
+import os
 import threading
-from collections.abc import Callable
+import weakref
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, Self
 
@@ -23,6 +26,17 @@ POLL_SECONDS = 1
 _RELEASE_SECONDS = 5
 # The loss is signalled after this part of the lease, which leaves the holder time to stop.
 _TRUSTED_PART = 0.8
+# How long closing a client, or releasing a session, waits for the scopes that it has told to stop.
+_SCOPE_WAIT_SECONDS = 2
+
+
+class Scope(enum.Enum):
+    """What the library knows of the work under a lock. A lock with a scope is released only at the end of that."""
+
+    NONE = enum.auto()
+    BLOCK = enum.auto()
+    # Unlike a block, it also ends with the client's CancelToken.
+    LEADER = enum.auto()
 
 
 class Claim:
@@ -34,8 +48,11 @@ class Claim:
             raise ValueError(f"wait must be None or at least 0, not {wait}")
         self.name = name
         self.token = 0
+        self.guard = Guard(name, 0)
         self.held_until = -math.inf
+        self.lost = CancelToken()
         self._caller = caller
+        self._pid = os.getpid()
         self._in_memory = in_memory
         self._lease = lease
         self._lease_ms = milliseconds("lease", lease)
@@ -43,7 +60,13 @@ class Claim:
         self._acquire = raw("Locks/Acquire", name=name, owner=owner, lease_ms=self._lease_ms, holders_max=slots,
                             wait_ms=math.ceil(min(self._wait, _POSITION_SECONDS) * 1000), in_memory=in_memory)
         self._unanswered: Caller | None = None
+        # The application no longer wants the lock.
         self._stop = CancelToken()
+        self._scope = Scope.NONE
+        self._is_interrupted = False
+        # Either may belong to another client, and so to another thread.
+        self._session = _granted.get(id(caller.guard)) or _granted.get((caller.transport, caller.guard))
+        self._dependents: set[Claim] = set()
         self._task: asyncio.Task[None] | None = None
         self._awaits_release = False
         self._signal_loss: Callable[[], None] | None = None
@@ -51,26 +74,37 @@ class Claim:
     def _request(self, method: str, **fields: Any) -> Operation[Any]:
         return raw("Locks/" + method, name=self.name, token=self.token, in_memory=self._in_memory, **fields)
 
-    async def acquire(self, signal_loss: Callable[[], None]) -> None:
+    @property
+    def held(self) -> bool:
+        return now() < self.held_until and not self._is_interrupted and (not self._session or self._session.held)
+
+    async def acquire(self, signal_loss: Callable[[], None], scope: Scope) -> None:
+        """`signal_loss` is called on any thread."""
         if self._task:
             raise RuntimeError("a lock object can be acquired only once; call lock() again")
+        self._scope = scope
         outcome: asyncio.Future[Exception | None] = asyncio.Future()
         self._task = self._caller.spawn(self._live(outcome, signal_loss))
         try:
             if error := await asyncio.shield(outcome):
                 raise error
         except BaseException:
-            self._stop.cancel()
             # If the cluster does not respond, the task goes on leaving the queue in the background.
-            await asyncio.wait([self._task], timeout=0.5)
+            await asyncio.wait([self._begin_release(self._task)], timeout=0.5)
             raise
 
     async def release(self) -> None:
-        if self._awaits_release and not self._caller.closed.cancelled:
-            self._awaits_release, self._task = False, self._caller.spawn(self._end())
+        if os.getpid() != self._pid:
+            raise RuntimeError("this lock belongs to the parent of a fork(); create it in the child process")
         if self._task:
-            self._stop.cancel()
-            await asyncio.shield(self._task)
+            await asyncio.shield(self._begin_release(self._task))
+
+    def _begin_release(self, task: asyncio.Task[None]) -> asyncio.Task[None]:
+        self._stop.cancel()
+        if self._awaits_release and (self._scope is not Scope.NONE or not self._caller.closed.cancelled):
+            self._awaits_release = False
+            self._task = task = self._caller.spawn(self._end())
+        return task
 
     async def proclaim(self, owner: str) -> None:
         if not self.token:
@@ -83,20 +117,63 @@ class Claim:
 
     async def _live(self, outcome: asyncio.Future[Exception | None], signal_loss: Callable[[], None]) -> None:
         try:
+            self._check_session()
             renewed = await self._obtain()
+            if self._session:
+                self._signal_loss = signal_loss
+                self._session._dependents.add(self)
+            self._check_session()
         except Exception as error:
             outcome.set_result(error)
         else:
-            outcome.set_result(None)
             self._signal_loss = signal_loss
-            await self._hold(renewed)
-            # After a loss, the holder needs the rest of the lease to stop.
-            self._awaits_release = not (self._stop.cancelled or self._caller.closed.cancelled)
+            self.guard = Guard(self.name, self.token)
+            _granted[id(self.guard)] = _granted[self._caller.transport, self.guard] = self
+            outcome.set_result(None)
+            await self._outlast_scope(renewed)
         finally:
             if not self._awaits_release:
                 await self._end()
 
+    def _check_session(self) -> None:
+        if self._session and not self._session.held:
+            raise FencedError("FENCED", f"the session {self._session.name} has ended")
+
+    async def _outlast_scope(self, renewed: float) -> None:
+        """Holds the lock, and decides whether its release is left to `release`."""
+        waits = self._scope is not Scope.NONE
+        try:
+            await self._hold(renewed)
+            if not self._caller.closed.cancelled:
+                waits = True  # After a loss, the holder needs the rest of the lease to stop.
+            elif waits:
+                await Deadline(_SCOPE_WAIT_SECONDS, self._stop).wait(math.inf)
+        finally:  # The end of the event loop cancels this task, while the scope may still be cleaning up.
+            self._awaits_release = waits and not self._stop.cancelled
+
     async def _end(self) -> None:
+        if os.getpid() != self._pid:
+            return
+        if await self._dependents_stop_within(_SCOPE_WAIT_SECONDS):
+            await self._release()
+        else:
+            self._caller.spawn(self._release_after_dependents(), delays_close=False)
+
+    async def _dependents_stop_within(self, seconds: float) -> bool:
+        """Releasing a session frees the locks under it, so it has to wait for their scopes."""
+        end = now() + seconds
+        scoped = [it for it in self._dependents.copy() if it._scope is not Scope.NONE]
+        for dependent in scoped:
+            await Deadline(end - now(), dependent._stop).wait(math.inf)
+        return all(it._stop.cancelled for it in scoped)
+
+    async def _release_after_dependents(self) -> None:
+        await self._dependents_stop_within(math.inf)
+        await self._release()
+
+    async def _release(self) -> None:
+        if self._session:
+            self._session._dependents.discard(self)
         try:
             await self._leave()
         except PawlError as error:
@@ -107,18 +184,41 @@ class Claim:
         with runtime.gate:
             runtime.leases.add(self)
         try:
-            await self._keep(renewed)
+            with self._interrupted_by(self._caller.cancel if self._scope is Scope.LEADER else None):
+                await self._keep(renewed)
         finally:
             is_lost = not self._stop.cancelled or now() >= self.held_until
             self.held_until = -math.inf
+            self._lose_dependents()
             if is_lost:
                 self._report_loss()
 
+    @contextlib.contextmanager
+    def _interrupted_by(self, token: CancelToken | None) -> Iterator[None]:
+        cancelled: asyncio.Future[None] = asyncio.Future()
+        cancelled.add_done_callback(lambda _: self._interrupt())
+        with contextlib.ExitStack() as subscription:
+            if token:
+                subscription.callback(token._subscribe(cancelled))
+            yield
+
+    def _interrupt(self) -> None:
+        """Tells the holder to stop. Unless the lock is also lost, it is renewed until then."""
+        self._is_interrupted = True
+        self._lose_dependents()
+        if self._signal_loss:
+            self._signal_loss()
+
+    def _lose_dependents(self) -> None:
+        for dependent in self._dependents.copy():
+            if not dependent._stop.cancelled:
+                dependent._report_loss()
+
     def _report_loss(self) -> None:
         """Does nothing before the grant, or a second time."""
-        signal_loss, self._signal_loss = self._signal_loss, None
-        if signal_loss:
-            signal_loss()
+        if self._signal_loss and not self.lost.cancelled:
+            self.lost.cancel()
+            self._interrupt()
             if not self._caller.closed.cancelled:
                 log.warning("lock lost name=%r token=%d", self.name, self.token)
 
@@ -202,8 +302,10 @@ class Claim:
         renew_at = renewed + self._lease / 4
         while True:
             self.held_until = renewed + self._lease * _TRUSTED_PART
-            deadline = Deadline(self.held_until - now(), self._stop, self._caller.closed)
+            deadline = Deadline(self.held_until - now(), self._stop, self.lost, self._caller.closed)
             await deadline.wait(renew_at - now())
+            if os.getpid() != self._pid:
+                return
             try:
                 renewed = await self._renew(self._lease, deadline)
                 renew_at = renewed + self._lease / 4
@@ -226,6 +328,11 @@ class Claim:
             await caller.call(self._request("Release"), deadline)
 
 
+# Finds the session behind a guard: by the very object, or by its value within one client. Equal guards of two clients
+# may belong to different clusters.
+_granted: weakref.WeakValueDictionary[object, Claim] = weakref.WeakValueDictionary()
+
+
 class _LockState:
     _claim: Claim
 
@@ -239,12 +346,12 @@ class _LockState:
     @property
     def guard(self) -> Guard:
         """For `with_options(guard=...)` and `set(session=...)`."""
-        return Guard(self._claim.name, self.token)
+        return self._claim.guard if self.token == self._claim.guard.token else Guard(self._claim.name, self.token)
 
     @property
     def held(self) -> bool:
         """Whether the lease is still good. This reads the clock, so it is right even directly after a pause."""
-        return now() < self._claim.held_until
+        return self._claim.held
 
 
 class AsyncLock(_LockState):
@@ -256,7 +363,18 @@ class AsyncLock(_LockState):
 
     async def acquire(self) -> Self:
         """Waits for the lock, and starts renewing it."""
-        await self._claim.acquire(self.lost.set)
+        return await self._enter(Scope.NONE)
+
+    async def _enter(self, scope: Scope) -> Self:
+        loop = asyncio.get_running_loop()
+
+        def signal_loss() -> None:
+            if asyncio._get_running_loop() is loop:
+                self.lost.set()
+            elif not loop.is_closed():
+                loop.call_soon_threadsafe(self.lost.set)
+
+        await self._claim.acquire(signal_loss, scope)
         return self
 
     async def release(self) -> None:
@@ -268,7 +386,7 @@ class AsyncLock(_LockState):
         await self._claim.proclaim(owner)
 
     async def __aenter__(self) -> Self:
-        return await self.acquire()
+        return await self._enter(Scope.BLOCK)
 
     async def __aexit__(self, *_: object) -> None:
         await self.release()
@@ -284,9 +402,12 @@ class Lock(_LockState):
 
     def acquire(self) -> Self:
         """Waits for the lock, and starts renewing it."""
+        return self._enter(Scope.NONE)
+
+    def _enter(self, scope: Scope) -> Self:
         try:
-            self._run(self._claim.acquire(self.lost.set))
-        except KeyboardInterrupt:
+            self._run(self._claim.acquire(self.lost.set, scope))
+        except (KeyboardInterrupt, SystemExit):
             self.release()
             raise
         return self
@@ -300,7 +421,7 @@ class Lock(_LockState):
         self._run(self._claim.proclaim(owner))
 
     def __enter__(self) -> Self:
-        return self.acquire()
+        return self._enter(Scope.BLOCK)
 
     def __exit__(self, *_: object) -> None:
         self.release()

@@ -16,6 +16,7 @@ from typing import Any, Protocol
 
 import grpc
 
+from . import _gevent
 from ._deadline import now
 
 # These releases share their default poller with a child even after a shutdown, and take a second to shut down.
@@ -90,6 +91,7 @@ class Runtime:
 
     def start(self, endpoint: str) -> None:
         """Call this before creating a channel."""
+        _gevent.prepare_grpc(len(self.channels) + 1)
         if self._anchor is not None:
             return
         # Some builds of gRPC have fork handlers of their own, which restart its threads.

@@ -64,7 +64,8 @@ class Transport:
         self.nodes = [it.nodes[0] for it in self._endpoints]
         self._current = self.nodes[0]
         self._first_lookup_end: float | None = None
-        self.tasks: set[asyncio.Task[Any]] = set()
+        # For each, whether closing the client waits for it.
+        self.tasks: dict[asyncio.Task[Any], bool] = {}
         # The connection failure that holds calls back.
         self.failure: PawlError | None = None
         self._connections: dict[Node, Connection] = {}

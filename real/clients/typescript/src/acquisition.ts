@@ -24,13 +24,20 @@ export class Acquisition {
   constructor(
     private readonly transport: Transport,
     private readonly request: Fields<wire.AcquireRequest> & Omit<Claim, "token">,
+    private readonly session: Lock | undefined,
   ) {
     this.#key = transport.key();
   }
 
-  /** Waits for the grant. Fails with `FENCED` if the queue position or the lease has ended meanwhile. */
+  /** Whether a `FENCED` of `run` was about the queue position or the lease, so that a new request can succeed. */
+  get mayQueueAgain(): boolean {
+    return this.#token !== undefined && this.session?.held !== false;
+  }
+
+  /** Waits for the grant. Fails with `FENCED` if the queue position, the lease or the session has ended. */
   async run(signal: AbortSignal): Promise<Lock> {
     const { name, leaseMs, inMemory } = this.request;
+    this.#checkSession();
     let sentAt = performance.now();
     const { token, granted } = await this.#join(signal);
     const claim = { name, token, leaseMs, inMemory };
@@ -48,7 +55,8 @@ export class Acquisition {
         sentAt = performance.now();
         await renew(this.transport, claim, signal);
       }
-      return new Lock(this.transport, claim, sentAt);
+      this.#checkSession();
+      return new Lock(this.transport, claim, sentAt, this.session);
     } catch (error) {
       if (!hasCode(error, "TIMED_OUT") || !queued) throw error;
       throw new PawlError("LOCK_HELD", `timed out while waiting for lock ${name}`, { cause: error });
@@ -67,6 +75,11 @@ export class Acquisition {
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
     }
+  }
+
+  /** The cluster may still have a session that has ended here, while the work under it stops. */
+  #checkSession(): void {
+    if (this.session?.held === false) throw new PawlError("FENCED", `the session ${this.session.name} has ended`);
   }
 
   async #join(signal: AbortSignal): Promise<{ token: bigint; granted: boolean }> {

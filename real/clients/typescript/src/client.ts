@@ -61,7 +61,10 @@ export class PawlClient implements AsyncDisposable {
     return this.#transport.call(method, request);
   }
 
-  /** Releases the client's locks, cancels its calls and watches, and disconnects. */
+  /**
+   * Aborts the signals of the client's locks, cancels its calls and watches, and disconnects. A lock in `await using`
+   * or `lead` is released when that has ended, for which this waits up to two seconds. Others are released at once.
+   */
   async close(): Promise<void> {
     await this.locks.close();
     this.#transport.close();

@@ -6,6 +6,7 @@ export { hasCode, mayHaveHappened, PawlError, type Certainty, type ErrorCode } f
 export { newIdempotencyKey } from "./idempotency-key.js";
 export { text, type Bytes, type Input, type Int64 } from "./input.js";
 export type { Keys, ScanOptions } from "./keys.js";
+export type { Link } from "./link.js";
 export type { Lock } from "./lock.js";
 export type { LeadOptions, LockOptions, Locks } from "./locks.js";
 export type { Mirror, MirrorOptions } from "./mirror.js";

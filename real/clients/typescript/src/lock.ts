@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { hasCode, ignoring, PawlError } from "./errors.js";
 import type { CallOptions, Guard } from "./options.js";
+import { Scope } from "./scope.js";
 import type { Transport } from "./transport.js";
 import * as wire from "./wire.js";
 
@@ -10,6 +11,16 @@ export const RENEW_AFTER = 1 / 3;
 const LOST_AFTER = 0.85;
 /** A refused renewal is repeated after this part of the lease. */
 const RETRY_AFTER = 1 / 16;
+/** How long closing a client, or releasing a session, waits for the work that it has told to stop. */
+const STOP_WAIT_MS = 2_000;
+
+/** The lock behind each `Lock.guard`, of any client. */
+export const lockOfGuard = new WeakMap<Guard, Lock>();
+
+async function endsSoon(work: Promise<unknown>): Promise<boolean> {
+  using limit = new Scope(STOP_WAIT_MS);
+  return (await ignoring(limit.race(work.then(() => true)), "TIMED_OUT")) ?? false;
+}
 
 /** A holder or waiter of a lock. */
 export interface Claim {
@@ -38,18 +49,33 @@ export class Lock implements AsyncDisposable {
   #refusal: unknown;
   #timers: NodeJS.Timeout[] = [];
   #released: Promise<void> | undefined;
+  readonly #session: Lock | undefined;
+  /** The locks under this one, until their release. */
+  readonly #dependents = new Set<Lock>();
+  /** The end of its `await using` or leader function, if it has one. Nothing else may release it before that. */
+  #work: Promise<void> | undefined;
+  #endWork = (): void => undefined;
 
-  constructor(private readonly transport: Transport, private readonly claim: Claim, sentAt: number) {
+  constructor(private readonly transport: Transport, private readonly claim: Claim, sentAt: number, session?: Lock) {
     this.name = claim.name;
     this.token = claim.token;
     this.guard = { lock: claim.name, token: claim.token };
     setMaxListeners(0, this.#ended.signal);
+    lockOfGuard.set(this.guard, this);
+    this.#session = session;
+    if (session) session.#dependents.add(this);
     this.#schedule(sentAt);
+  }
+
+  /** For `Locks.close`: tells the work to stop, and releases the lock unless that goes on. */
+  static async close(lock: Lock): Promise<void> {
+    if (lock.held) lock.#end(new PawlError("CANCELLED", "the client is closed"));
+    if (!lock.#work || (await endsSoon(lock.#work))) await lock.#dispose();
   }
 
   /** Aborts when the lock is lost (reason `FENCED`), before its lease ends, or released (reason `CANCELLED`). */
   get signal(): AbortSignal {
-    if (performance.now() >= this.#lostAt) this.#lose();
+    if (this.#session?.held === false || performance.now() >= this.#lostAt) this.#lose();
     return this.#ended.signal;
   }
 
@@ -69,23 +95,47 @@ export class Lock implements AsyncDisposable {
     await ignoring(this.transport.call(wire.Locks.method.renew, { ...options, ...this.claim, owner }), "ALREADY_DONE");
   }
 
-  /** Stops renewing and releases the lock. If this fails, the lock ends with its lease. A loss only sets `lost`. */
+  /**
+   * Stops renewing and releases the lock. If this fails, the lock ends with its lease. A loss only sets `lost`.
+   *
+   * A session first aborts the locks under it, and waits up to two seconds for their `await using` blocks and leader
+   * functions. If one goes on, the session is released after it, in the background.
+   */
   release(options?: CallOptions): Promise<void> {
+    this.#endWork();
     return (this.#released ??= this.#release(options));
   }
 
-  /** Like `release`, but never throws, so that it cannot hide the result of the protected work. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    const timeoutMs = Math.min(this.claim.leaseMs, 2 * this.transport.attemptTimeoutMs);
-    await this.release({ timeoutMs }).catch(() => undefined);
+  /**
+   * Like `release`, but never throws, so that it cannot hide the result of the protected work. `await using` reads
+   * this property when its block begins, which is how the lock knows of the block.
+   */
+  get [Symbol.asyncDispose](): () => Promise<void> {
+    if (!this.#released) this.#work ??= new Promise((resolve) => (this.#endWork = resolve));
+    return () => this.#dispose();
+  }
+
+  get #briefly(): CallOptions {
+    return { timeoutMs: Math.min(this.claim.leaseMs, 2 * this.transport.attemptTimeoutMs) };
+  }
+
+  async #dispose(): Promise<void> {
+    await this.release(this.#briefly).catch(() => undefined);
   }
 
   async #release(options?: CallOptions): Promise<void> {
     if (this.held) this.#end(new PawlError("CANCELLED", `lock ${this.name} was released`));
+    if (this.#session) this.#session.#dependents.delete(this);
+    const running = [...this.#dependents].flatMap((lock) => (lock.#work ? [lock.#work] : []));
+    if (running.length === 0 || (await endsSoon(Promise.all(running)))) await this.#sendRelease(options);
+    else Promise.all(running).then(() => this.#sendRelease(this.#briefly)).catch(() => undefined);
+  }
+
+  async #sendRelease(options?: CallOptions): Promise<void> {
     const request = { ...options, name: this.name, token: this.token, inMemory: this.claim.inMemory };
     try {
       // Without an idempotency key, the retry of a release that has succeeded would look like a loss.
-      await ignoring(this.transport.call(wire.Locks.method.release, request), "ALREADY_DONE");
+      await ignoring(this.transport.call(wire.Locks.method.release, request, { outlastsClient: true }), "ALREADY_DONE");
     } catch (error) {
       if (!hasCode(error, "FENCED")) throw error;
       this.#end(error);
@@ -127,6 +177,9 @@ export class Lock implements AsyncDisposable {
     this.#timers.forEach(clearTimeout);
     const isLoss = reason.code === "FENCED" && !this.#isLost;
     this.#isLost ||= isLoss;
+    for (const lock of this.#dependents) {
+      if (!lock.#ended.signal.aborted) lock.#end(new PawlError("FENCED", `the session ${this.name} has ended`));
+    }
     this.#ended.abort(reason);
     if (isLoss) this.transport.logger.warn(`lock lost name=${JSON.stringify(this.name)} token=${this.token}`);
   }

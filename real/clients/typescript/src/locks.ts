@@ -2,8 +2,8 @@ import { setMaxListeners } from "node:events";
 import { Acquisition, LONG_POLL_MS, positionMs } from "./acquisition.js";
 import { hasCode, ignoring } from "./errors.js";
 import { required } from "./input.js";
-import type { Lock } from "./lock.js";
-import type { CallOptions, Options } from "./options.js";
+import { Lock, lockOfGuard } from "./lock.js";
+import type { CallOptions, Guard, Options } from "./options.js";
 import { Scope } from "./scope.js";
 import { RESTART_PAUSE_MS, type Transport } from "./transport.js";
 import * as wire from "./wire.js";
@@ -23,6 +23,8 @@ export interface LockOptions extends CallOptions {
   holdersMax?: number;
   /** Selects the separate ephemeral locks, which are lost when the leader changes. Leases last at most 10 s. */
   inMemory?: boolean;
+  /** The `guard` of a session: a lock with the same partition key, with which this one ends. */
+  guard?: Guard | undefined;
 }
 
 /** How to campaign. `signal` ends the loop. */
@@ -49,19 +51,24 @@ export class Locks {
   }
 
   /**
-   * Waits for a lock and runs `work`, whose signal aborts when the lock is lost or `options.signal` aborts. The lock is
-   * released when `work` has ended. If it was lost by then, this discards the outcome and campaigns again, through any
-   * outage. Otherwise it returns the result of `work`.
+   * Waits for a lock and runs `work`, whose signal aborts when the lock is lost, `options.signal` aborts or the client
+   * closes. The lock is released when `work` has ended. If it was lost by then, this discards the outcome and campaigns
+   * again, through any outage. Otherwise it returns the result of `work`.
    */
   async lead<T>(
     name: string, work: (signal: AbortSignal, lock: Lock) => Promise<T>, options: LeadOptions = {},
   ): Promise<T> {
     for (;;) {
       const lock = await this.#campaign(name, options);
+      const dispose = lock[Symbol.asyncDispose];
+      if (!lock.held) {
+        await dispose();
+        continue;
+      }
       using scope = new Scope(Infinity, options.signal, lock.signal);
       const outcome = Promise.resolve().then(() => work(scope.signal, lock));
       await Promise.allSettled([outcome]);
-      await lock[Symbol.asyncDispose]();
+      await dispose();
       if (!lock.lost) return await outcome;
     }
   }
@@ -94,11 +101,12 @@ export class Locks {
     }
   }
 
-  /** Leaves all queues and releases all locks. `PawlClient.close` calls this. */
+  /** Leaves all queues, and ends all locks as `PawlClient.close` describes. */
   async close(): Promise<void> {
     this.#closed.abort(new Error("the client is closed"));
     while (this.#pending.size + this.#held.size > 0) {
-      await Promise.allSettled([...this.#pending, ...[...this.#held].map((lock) => lock[Symbol.asyncDispose]())]);
+      // Sessions come last, so that the locks under them do not count as lost.
+      await Promise.allSettled([...this.#pending, ...[...this.#held].reverse().map((lock) => Lock.close(lock))]);
     }
   }
 
@@ -120,21 +128,28 @@ export class Locks {
     const { signal, timeoutMs, leaseMs = 10_000, ...fields } = options;
     using caller = new Scope(Infinity, signal, this.#closed.signal);
     using scope = this.transport.scope({ signal: caller.signal, timeoutMs });
+    const session = options.guard && this.#lockOf(options.guard);
     for (;;) {
       const waitMs = wait ? positionMs(leaseMs) : 0;
-      const acquisition = new Acquisition(this.transport, { ...fields, name, leaseMs, waitMs });
+      const acquisition = new Acquisition(this.transport, { ...fields, name, leaseMs, waitMs }, session);
       try {
         const lock = await acquisition.run(scope.signal);
         lock.signal.addEventListener("abort", () => this.#held.delete(lock));
         if (lock.held) this.#held.add(lock);
         return lock;
       } catch (error) {
-        if (hasCode(error, "FENCED")) continue;
+        if (hasCode(error, "FENCED") && acquisition.mayQueueAgain) continue;
         using limit = new Scope(ABANDON_WAIT_MS);
         await ignoring(limit.race(this.#track(acquisition.abandon())), "TIMED_OUT");
         throw error;
       }
     }
+  }
+
+  /** An equal guard of another client may belong to another cluster. */
+  #lockOf(guard: Guard): Lock | undefined {
+    const isEqual = ({ name, token }: Lock) => name === guard.lock && String(token) === String(guard.token);
+    return lockOfGuard.get(guard) ?? [...this.#held].find(isEqual);
   }
 
   #track<T>(work: Promise<T>): Promise<T> {

@@ -7,6 +7,7 @@ import { idempotencyKeyAt, type WriteKey } from "./idempotency-key.js";
 import { encode } from "./input.js";
 import { Nodes } from "./nodes.js";
 import type { CallOptions, ClientOptions, Options, WriteOptions } from "./options.js";
+import { replayedSequences } from "./replay.js";
 import { Scope } from "./scope.js";
 import type { Logger } from "./state.js";
 import * as wire from "./wire.js";
@@ -21,6 +22,8 @@ interface Policy {
   repeatable?: boolean;
   /** A key that several calls share. */
   key?: WriteKey;
+  /** Closing the client does not end the call. */
+  outlastsClient?: boolean;
 }
 
 const RETRYABLE: ErrorCode[] =
@@ -87,7 +90,8 @@ export class Transport {
     const encoded = () =>
       encode(method.input, { ...fields, idempotencyKey: key?.value, ...(guard && { options: { guard } }) });
     let bytes = encoded();
-    using call = this.scope({ signal, timeoutMs });
+    const closed = policy.outlastsClient ? undefined : this.#closed.signal;
+    using call = new Scope(timeoutMs ?? this.#timeoutMs, signal, closed);
     const attempt = (endpoint: Endpoint, scope: Scope) => endpoint.unary(pathOf(method), bytes, scope);
     try {
       const response = await this.retry(attempt, call, writes, policy).catch(async (error: unknown) => {
@@ -96,7 +100,11 @@ export class Transport {
         bytes = encoded();
         return this.retry(attempt, call, writes, policy);
       });
-      return fromBinary(method.output, response);
+      const reply = fromBinary(method.output, response);
+      for (const name of replayedSequences(reply, () => fromBinary(method.input, bytes))) {
+        this.logger.warn(`replayed numbers of a deleted or altered sequence name=${JSON.stringify(name)}`);
+      }
+      return reply;
     } catch (cause) {
       const certainty = writes ? "MAY_HAVE_HAPPENED" : "DID_NOT_HAPPEN";
       const error = cause instanceof PawlError ? cause : new PawlError("UNKNOWN", String(cause), { certainty, cause });
@@ -104,6 +112,8 @@ export class Transport {
       // The caller may have used its key in an earlier call, whose record is gone.
       const forgotten = error.code === "KEY_EXPIRED" && (!key?.isGenerated || key.mayHaveHappened);
       throw amend(error, { idempotencyKey: key?.value, ...(forgotten && { certainty }) });
+    } finally {
+      if (policy.outlastsClient && this.#closed.signal.aborted) this.nodes.disconnect();
     }
   }
 

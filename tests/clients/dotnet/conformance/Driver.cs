@@ -123,6 +123,9 @@ internal sealed class Command(JsonNode request)
             case "lead":
                 await Client.Lead(Text("name"), Time("lease_ms")!.Value, Work, default, cancel);
                 break;
+            case "scope":
+                await Scope(cancel);
+                break;
             case "mirror":
                 await Mirror(cancel);
                 break;
@@ -184,6 +187,27 @@ internal sealed class Command(JsonNode request)
         {
             Event(new { stopped = $"{held.FencingToken}" });
         }
+    }
+
+    private async Task Scope(CancellationToken cancel)
+    {
+        var options = new PawlLockOptions { Session = Optional("under") is { } handle ? Locks[handle] : null };
+        var lease = Time("lease_ms")!.Value;
+        if (Text("kind") == "lead")
+        {
+            await Client.Lead(Text("name"), lease, RunScope, options, cancel);
+            return;
+        }
+        await using var held = await Client.AcquireLock(Text("name"), lease, lease, options, cancel);
+        await RunScope(held, held.Lost);
+    }
+
+    private async Task RunScope(PawlLock held, CancellationToken stop)
+    {
+        Event(new { entered = $"{held.FencingToken}" });
+        await using var told = stop.Register(() => Event(new { stopping = true }));
+        if (Optional("action") == "close") Client.Dispose();
+        while (!File.Exists(Text("until_file"))) await Task.Delay(20, CancellationToken.None);
     }
 
     private async Task Mirror(CancellationToken cancel)

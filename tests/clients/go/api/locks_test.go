@@ -27,6 +27,15 @@ func TestLockOutlivesItsAcquireContext(t *testing.T) {
 	is(t, successor.Unlock(successor.Context()), nil)
 }
 
+func TestUnlockWithAContextDerivedFromTheLocks(t *testing.T) {
+	c := connect(t)
+	lock := must(c.Lock(ctx, lockOp(t)))
+	derived, cancel := context.WithTimeout(lock.Context(), time.Hour)
+	defer cancel()
+	is(t, lock.Unlock(derived), nil)
+	equal(t, must(c.GetLock(ctx, lockOp(t).Name)), nil)
+}
+
 func TestLockContextKeepsOnlyTheValues(t *testing.T) {
 	type key struct{}
 	acquiring, cancel := context.WithTimeout(context.WithValue(ctx, key{}, "trace"), time.Hour)

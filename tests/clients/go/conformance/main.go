@@ -47,6 +47,8 @@ type request struct {
 	InMemory                  bool         `json:"in_memory"`
 	Ephemeral                 bool
 	Space, Text, Until        string
+	Kind, Action, Under       string
+	UntilFile                 string       `json:"until_file"`
 	TTL                       milliseconds `json:"ttl_ms"`
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"sort"
 	"strconv"
 	"time"
@@ -96,6 +97,8 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 		return object{"lost": false}, err
 	case "lead":
 		return object{}, r.lead(ctx, c)
+	case "scope":
+		return object{}, r.scope(ctx, c)
 	case "mirror":
 		return object{}, r.mirror(ctx, c)
 	case "ignore_error":
@@ -256,6 +259,33 @@ func (r *request) lead(ctx context.Context, c *pawl.Client) error {
 		<-ctx.Done()
 		return ctx.Err()
 	})
+}
+
+func (r *request) scope(ctx context.Context, c *pawl.Client) error {
+	op := pawl.LockOp{Name: r.Name, Lease: r.Lease.duration(), Session: load[*pawl.Lock](&locks, r.Under)}
+	work := func(ctx context.Context, lock *pawl.Lock) error {
+		r.send("event", object{"entered": text(lock.Token())})
+		if r.Action == "close" {
+			_ = c.Close()
+		}
+		for isTold := false; ; time.Sleep(20 * time.Millisecond) {
+			if _, err := os.Stat(r.UntilFile); err == nil {
+				return nil
+			}
+			if ctx.Err() != nil && !isTold {
+				isTold = true
+				r.send("event", object{"stopping": true})
+			}
+		}
+	}
+	if r.Kind == "lead" {
+		return c.Lead(ctx, op, work)
+	}
+	lock, err := c.Lock(ctx, op)
+	if err != nil {
+		return err
+	}
+	return lock.Run(ctx, work)
 }
 
 func (r *request) mirror(ctx context.Context, c *pawl.Client) error {
