@@ -68,7 +68,8 @@ class Chart(unittest.TestCase):
 
     def test_zone_from_the_machine(self):
         objects = render(f"--set=zones.nodeLabel={LABEL}")
-        self.assertEqual(objects["ClusterRole"]["rules"], [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}])
+        self.assertEqual(objects["ClusterRole"]["rules"],
+                         [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}])
         account = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (account / "token").write_text("secret")
         output("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=api", "-addext",
@@ -96,7 +97,8 @@ class Chart(unittest.TestCase):
         # Kubernetes turns $$ into $, and would otherwise expand $(NAME) itself.
         self.assertEqual(container["args"][-2:], ['--upload=cp "$$PAWL_BACKUP_FILE" $$(pwd)', "--prune=sync"])
         self.assertEqual(container["envFrom"], [{"secretRef": {"name": "rclone"}}])
-        self.assertNotEqual(attempt("helm", "template", "pawl", *CHART, *schedule, "--set=backup.prune=sync").returncode, 0)
+        self.assertNotEqual(attempt("helm", "template", "pawl", *CHART, *schedule,
+                                    "--set=backup.prune=sync").returncode, 0)
 
 
 if __name__ == "__main__":

@@ -358,7 +358,9 @@ class Disasters {
     constexpr std::array<std::uint64_t, 4> kCounts{1, 2, 16, 3};
     recovery::Recovered regrouped = rebuilt.result;
     for (std::uint64_t left = chance("regroup.twice", 25) ? 2 : 1; left > 0; --left) {
-      const std::uint64_t count = kCounts[me_.choices().choose("regroup.count", kCounts.size())];
+      const std::size_t drawn = me_.choices().choose("regroup.count", kCounts.size());
+      const bool is_unchanged = kCounts[drawn] == regrouped.states.size();
+      const std::uint64_t count = kCounts[(drawn + (is_unchanged ? 1 : 0)) % kCounts.size()];
       const bool is_possible = count == 1 || !has_session_across_partition_keys(regrouped);
       const auto done = recovery::regroup(regrouped, count);
       if (!done) return report(is_possible ? "the group count cannot be changed: " + done.error() : "");

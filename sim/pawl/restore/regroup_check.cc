@@ -134,9 +134,12 @@ class RegroupingCheck {
     return all;
   }
 
-  static auto as_clients_see(const store::Version& version, ClusterTime now) {
-    return std::tuple(version.value, version.revision(), version.written_at(), version.create_revision,
-                      version.count,
+  static auto as_clients_see(const std::string& space, const store::Version& version, ClusterTime now) {
+    // Each group counts the revisions of streams by itself, and no response has them.
+    const auto revisions = space == store::kStreamSpace
+                               ? std::pair<std::uint64_t, std::uint64_t>()
+                               : std::pair(version.revision(), version.create_revision);
+    return std::tuple(version.value, revisions, version.written_at(), version.count,
                       version.expires().ns == 0 ? Duration{INT64_MIN} : version.expires() - now,
                       version.lifetime ? version.lifetime->session : std::nullopt);
   }
@@ -159,8 +162,9 @@ class RegroupingCheck {
       // Groups that lost different writes can have different streams of one name.
       const bool is_newer_stream = row.space == store::kStreamSpace && !was.key.starts_with('{') &&
                                    found != nullptr && found->timestamp > was.timestamp;
-      if (found == nullptr || (!is_newer_stream && as_clients_see(*found, after_.start_time(group)) !=
-                                                       as_clients_see(was, before_.start_time(old_group))))
+      if (found == nullptr ||
+          (!is_newer_stream && as_clients_see(row.space, *found, after_.start_time(group)) !=
+                                   as_clients_see(row.space, was, before_.start_time(old_group))))
         fail("a key is missing from its group, or differs", row.space + " " + was.key);
       if (store::is_ranged(row.space) && !ranges::RangeTable(keys, row.space).owns({was.key, was.key + '\0'}))
         fail("a group does not know that it owns a key", row.space + " " + was.key);

@@ -45,8 +45,8 @@ class Regrouping(BackupTest):
             self.pawl(node, "stream", "append", "orders", f"record-{partition}", "--partition", partition)
             self.pawl(node, "stream", "commit", "orders", "billing", 1, "--partition", partition)
         writes = [f"next-sequence {tenant}/invoices --create" for tenant in TENANTS[:4]]
-        writes += [f"increment --space {RANGED} {key}" for key in ("a", "k", "z")]
-        writes += ["set queue- first --sequential", "increment --space app visits", "delete tenant0/plain",
+        writes += [f"increment --space {RANGED} {key} 1" for key in ("a", "k", "z")]
+        writes += ["set queue- first --sequential", "increment --space app visits 1", "delete tenant0/plain",
                    "batch-sequences tenant1/invoices 1 tenant2/invoices 1", "delete-sequence tenant3/invoices"]
         keyed = [(*it.split(), "--idempotency-key", uuid7() if at % 2 else f"key-{at}") for at, it in enumerate(writes)]
         return [(words, self.json(node, *words)) for words in keyed]
@@ -57,11 +57,13 @@ class Regrouping(BackupTest):
             if isinstance(item, list):
                 return list(map(without_time, item))
             if isinstance(item, dict):
-                return {name: bool(it) if name in ("ttl_ms", "left_ms") else without_time(it) for name, it in item.items()}
+                return {name: bool(it) if name in ("ttl_ms", "left_ms") else without_time(it)
+                        for name, it in item.items()}
             return item
 
-        reads = ("scan", "scan --space app", f"scan --space {RANGED}", "scan --space app --revision 2", "list-sequences",
-                 "list-locks", "stream describe orders --consumer billing", "stream read orders --partition 3", "user list")
+        reads = ("scan", "scan --space app", f"scan --space {RANGED}", "scan --space app --revision 2",
+                 "list-sequences", "list-locks", "stream describe orders --consumer billing",
+                 "stream read orders --partition 3", "user list")
         return {words: without_time(self.json(node, *words.split())) for words in reads}
 
     def check_retries(self, node, writes):
@@ -69,7 +71,7 @@ class Regrouping(BackupTest):
             with self.subTest(" ".join(words)):
                 again = self.json(node, *words)
                 for it in again:
-                    it.pop("sequence_deleted", None)
+                    it.pop("incarnation_ended", None)
                 self.assertEqual(again, response)
 
     def regrouped(self, old, groups, size=1):
@@ -104,7 +106,7 @@ class Regrouping(BackupTest):
         self.assertEqual(ask(node, "SEQ.NEXT tenant1/invoices"), 3)
         self.assertIn("queue-0000000002", self.pawl(node, "set", "queue-", "second", "--sequential"))
         self.assertGreater(ask(node, "PTTL tenant1/counter"), HOUR_MS // 2)
-        self.assertEqual(ask(node, "LOCK.ACQUIRE tenant1/lock 1000"), None)
+        self.assertEqual(ask(node, "LOCK.ACQUIRE tenant1/lock 1000"), "-LOCKHELD")
         ask(node, f"LOCK.RELEASE tenant1/session {self.tokens['tenant1'] - 1}")
         self.assertEqual(ask(node, "GET tenant1/member"), None)
         self.assertGreater(ask(node, "LOCK.ACQUIRE tenant1/lock 1000"), self.tokens["tenant1"])
@@ -127,7 +129,8 @@ class Quick(Regrouping):
         for source, groups, status, error in ((node, 2, 65, "job has the session session"), (node, 0, 64, "from 1 to"),
                                               (node, 16385, 64, "from 1 to"), (old, 2, 65, "pawl upgrade finalize")):
             with self.subTest(error):
-                self.assertIn(error, self.pawld("recover", "--groups", groups, "--into", into, source.data, status=status))
+                self.assertIn(error, self.pawld("recover", "--groups", groups, "--into", into, source.data,
+                                                status=status))
                 self.assertFalse(into.exists())
         # A restore fences all holders, so their sessions are no obstacle.
         restored = self.restored(self.file, "--groups", 2)
@@ -147,14 +150,14 @@ package main
 import ("context"; "fmt"; "log"; "os"; "strings"; "time"; "pawl")
 
 func main() {
-	client, err := pawl.New(pawl.Config{Endpoints: strings.Split(os.Args[1], ","), Timeout: 2 * time.Minute})
-	for err == nil {
-		var number int64
-		if number, err = client.Next(context.Background(), pawl.NextOp{Name: "go/numbers", Create: true}); err == nil {
-			fmt.Println(number)
-		}
-	}
-	log.Fatal(err)
+    client, err := pawl.New(pawl.Config{Endpoints: strings.Split(os.Args[1], ","), Timeout: 2 * time.Minute})
+    for err == nil {
+        var number int64
+        if number, err = client.Next(context.Background(), pawl.NextOp{Name: "go/numbers", Create: true}); err == nil {
+            fmt.Println(number)
+        }
+    }
+    log.Fatal(err)
 }
 """
 
@@ -199,7 +202,8 @@ class Long(Regrouping):
         values = {f"bulk{number}": os.urandom(50_000).hex() for number in range(2000)}
         with probe.Connection(first.resp, 60) as connection:
             for key, value in values.items():
-                connection.socket.sendall(f"*3\r\n$3\r\nSET\r\n${len(key)}\r\n{key}\r\n${len(value)}\r\n{value}\r\n".encode())
+                connection.socket.sendall(
+                    f"*3\r\n$3\r\nSET\r\n${len(key)}\r\n{key}\r\n${len(value)}\r\n{value}\r\n".encode())
                 self.assertEqual(connection.read(), "OK")
         files = self.start_clients(cluster)
         self.await_numbers(files)

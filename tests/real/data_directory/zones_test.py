@@ -32,7 +32,8 @@ class Zones(BackupTest):
         node = cluster.nodes[0]
         self.assertEqual([cluster.ask("health", "--zone", it).returncode for it in ("east", "west", "south", "a b")],
                          [1, 0, 64, 64])
-        self.assertEqual(metric(node, 'pawl_zone_groups_at_risk{zone="east",cause="members"}'), len(cluster.group_leaders()))
+        self.assertEqual(metric(node, 'pawl_zone_groups_at_risk{zone="east",cause="members"}'),
+                         len(cluster.group_leaders()))
         self.assertEqual(metric(node, 'pawl_zone_groups_at_risk{zone="west",cause=""}'), 0)
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with opener.open(f"http://{flag(node, '--http')}/ui/status.json") as page:
