@@ -31,7 +31,7 @@ pawl_test(connections_test connections_test.cc LIBS pawld_process LABELS threads
 pawl_test(cluster_test cluster_test.cc LIBS pawld_process LABELS threads)
 pawl_test(membership_test membership_test.cc LIBS pawld_process LABELS threads)
 pawl_test(strangers_test strangers_test.cc LIBS pawld_process pawl_real_host LABELS threads)
-pawl_test(operating_test groups_test.cc operating_test.cc LIBS pawld_process LABELS threads)
+pawl_test(operating_test groups_test.cc operating_test.cc LIBS pawld_process LABELS threads campaign)
 pawl_test(healing_test healing_test.cc LIBS pawld_process pawl_real_disk pawl_raft LABELS threads)
 foreach(test operating_test healing_test)
   target_compile_definitions(${test} PRIVATE PAWL_BIN_DIR="${CMAKE_BINARY_DIR}/bin")

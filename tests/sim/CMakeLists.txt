@@ -35,10 +35,13 @@ add_test(NAME sim_timeline_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/time
 set_tests_properties(sim_timeline_test PROPERTIES LABELS page TIMEOUT 300)
 add_subdirectory(explore)
 
-add_test(NAME sim_external_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/external_test.py $<TARGET_FILE:pawl-sim>)
+add_test(NAME sim_external_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/external_test.py $<TARGET_FILE:pawl-sim>
+                                        Supervisor Errors)
+add_test(NAME sim_external_runs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/external_test.py $<TARGET_FILE:pawl-sim>
+                                        Workloads Faults Commands)
 add_test(NAME sim_external_campaign COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/campaign_test.py $<TARGET_FILE:pawl-sim>)
 set_tests_properties(sim_external_test PROPERTIES LABELS sim TIMEOUT 900 SKIP_RETURN_CODE 77)
-set_tests_properties(sim_external_campaign PROPERTIES LABELS campaign TIMEOUT 3600 SKIP_RETURN_CODE 77)
+set_tests_properties(sim_external_runs sim_external_campaign PROPERTIES LABELS campaign TIMEOUT 3600 SKIP_RETURN_CODE 77)
 
 # external_test(NAME SCRIPT LABEL [CLASS...])
 function(external_test name script label)
@@ -71,7 +74,7 @@ set_tests_properties(sim_classic_bugs_campaign PROPERTIES TIMEOUT 3600)
 external_test(sim_servers_acceptance_campaign servers_acceptance_test.py campaign)
 set_tests_properties(sim_servers_acceptance_campaign PROPERTIES TIMEOUT 3600)
 if(PAWL_REAL AND NOT PAWL_SANITIZE)
-  external_test(sim_pawld_test ../../system/system_test.py sim Quick)
+  external_test(sim_pawld_test ../../system/system_test.py campaign Quick)
   external_test(sim_pawld_campaign ../../system/system_test.py campaign Slow Regressions OwnApplication)
   external_test(sim_pawld_sites_campaign ../../system/system_test.py campaign Sites)
   set_tests_properties(sim_pawld_campaign sim_pawld_sites_campaign PROPERTIES TIMEOUT 5400)

@@ -4,16 +4,17 @@ find_program(PAWL_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)
 
 foreach(name cli_usability name_kinds generated_client locked_command one_endpoint redis_databases redis_differential redis_masters redis_strings
              script streams access access_matrix conformance lua lua_sandbox rest rest_http run_command store_cli store_grpc
-             transactions watch activity freeing resolver pipeline_order rejected_peer)
+             transactions watch activity freeing resolver pipeline_order rejected_peer script_sharing keyspace)
   add_test(NAME clients_${name}_test
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)
 endforeach()
 # ThreadSanitizer runs the suites of the ports. The others mostly call the CLI, which then takes seconds.
 set_property(TEST clients_access_test clients_conformance_test clients_rest_test clients_rest_http_test clients_script_test
-                  clients_store_grpc_test clients_watch_test APPEND PROPERTY LABELS threads)
+                  clients_store_grpc_test clients_watch_test clients_script_sharing_test clients_keyspace_test APPEND PROPERTY LABELS threads)
 # These compare with Redis 7.0, which Debian 12 has and Debian 13 has not.
-set_tests_properties(clients_redis_differential_test clients_lua_sandbox_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
+set_tests_properties(clients_redis_differential_test clients_lua_sandbox_test clients_script_sharing_test clients_keyspace_test
+                     PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 
 # Its behaviors mostly wait, so they run in three parts side by side.
 set(lifecycle_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/lifecycle_test.py ${CMAKE_BINARY_DIR}/bin)
@@ -43,11 +44,12 @@ add_test(NAME cache_faults_test COMMAND ${cache_test} Campaign)
 set_tests_properties(cache_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(cache_faults_test PROPERTIES LABELS campaign TIMEOUT 600)
 
-foreach(name tls_test tls_exit_test tls_operations_test grpcurl_test)
+foreach(name tls_test tls_exit_test tls_operations_test grpcurl_test applications_test)
   add_test(NAME ${name} COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)
 endforeach()
 set_tests_properties(tls_test tls_exit_test PROPERTIES LABELS real TIMEOUT 300)
-set_tests_properties(grpcurl_test PROPERTIES LABELS "real;campaign" TIMEOUT 300 SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
+set_tests_properties(grpcurl_test applications_test
+                     PROPERTIES LABELS "real;campaign" TIMEOUT 300 SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 set_tests_properties(tls_operations_test PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 
 foreach(name status_routes_test status_page_test dashboard_test)
@@ -80,6 +82,6 @@ if(PAWL_SANITIZE STREQUAL "")
   set(cost_table_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/cost_table_test.py ${CMAKE_BINARY_DIR}/bin)
   add_test(NAME cost_table_test COMMAND ${cost_table_test} Short)
   add_test(NAME cost_table_campaign COMMAND ${cost_table_test} Full)
-  set_tests_properties(cost_table_test PROPERTIES LABELS real TIMEOUT 900)
+  set_tests_properties(cost_table_test PROPERTIES LABELS "real;campaign" TIMEOUT 900)
   set_tests_properties(cost_table_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 5400)
 endif()
