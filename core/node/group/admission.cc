@@ -119,6 +119,11 @@ Instant Admission::wake_for_held(const Dependencies& deps, const StepContext& ct
     return it.waiter.peer != kNobody && it.term != ctx.raft.term();
   };
   if (std::ranges::any_of(held_, is_stale)) return at_once;
+  // Requests that cannot be refused have taken the room of a held one, which the next step refuses.
+  if (deps.pending.count() + held_count() + count_parked_or_local(deps, ctx) >
+          ctx.options.waiting_count_max ||
+      deps.pending.bytes() + held_bytes_ > ctx.options.waiting_bytes_max)
+    return at_once;
   Instant at = deps.forwarder.outgoing().next_deadline();
   for (const Instant until : {deps.transfer.hold_until(), deps.leader.wait_until()})
     if (until > now) at = std::min(at, until);
