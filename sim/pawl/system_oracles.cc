@@ -169,7 +169,8 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
                        .wake_at = step.effects.wake_at,
                        .room_bytes = step.node.room_bytes(),
                        .is_current = step.effects.write && step.effects.write->content.is_current,
-                       .has_moved_a_group = step.node.has_moved_a_group()};
+                       .has_moved_a_group = step.node.has_moved_a_group(),
+                       .slow_until = step.node.slow_until()};
   between_->vigil.stepped(all);
   between_->repose.stepped(all);
   if (!step.node.groups().front().is_new) return;

@@ -95,6 +95,8 @@ struct GroupsStep {
   bool is_current = false;
   /// By an operator's order: then nodes may hold more than others.
   bool has_moved_a_group = false;
+  /// When its last slow step ends.
+  Instant slow_until{};
 };
 
 }  // namespace pawl::sim

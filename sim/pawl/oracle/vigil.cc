@@ -41,7 +41,10 @@ std::string_view Vigil::overdue(const GroupsStep& step, GroupId group, const Wat
   if (seen.wake_at <= step.now) return "was not woken when its timer expired";
   if (!seen.status.rests) return {};
   const auto is_there = [&](NodeId member) {
-    return node_of(member) == step.node || step.now < pulse_of(member, step.pulses).at + timeout_;
+    const Instant heard_at = pulse_of(member, step.pulses).at;
+    // A node does not count its own slow step as the silence of a peer.
+    const Instant silent_since = std::max(heard_at, step.slow_until);
+    return node_of(member) == step.node || step.now < silent_since + timeout_;
   };
   if (seen.status.raft.role == raft::Role::Leader) {
     const bool has_quorum = has_majority(step.machine.group(group).raft().members(), is_there);
