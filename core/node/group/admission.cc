@@ -106,6 +106,10 @@ bool Admission::has_room_to_delay(const Dependencies& deps, const StepContext& c
 }
 
 Instant Admission::wake_at(const Dependencies& deps, const StepContext& ctx) const {
+  // The leadership or the room for delayed writes was lost late in this step, so the turns have not ended.
+  if (!turns_.is_idle() &&
+      (!ctx.raft.is_leader() || must_hold(ctx.raft.status(), deps, ctx) || !has_room_to_delay(deps, ctx)))
+    return ctx.now.monotonic + microseconds(1);
   return std::min(wake_for_held(deps, ctx), turns_.wake_at(ctx));
 }
 
