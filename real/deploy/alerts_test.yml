@@ -328,10 +328,10 @@ tests:
           - exp_labels: {instance: bad, severity: critical, cause: not-serving}
             exp_annotations: {summary: "The node refuses writes (not-serving); `pawl health` gives the reason."}
 
-  - interval: 10m
+  - interval: 5m
     input_series:
-      - {series: 'pawl_zone_groups_at_risk{job="good",instance="a",zone="east",cause="moving"}', values: '3 0+0x5'}
-      - {series: 'pawl_zone_groups_at_risk{job="bad",instance="a",zone="east",cause="members"}', values: '1+0x6'}
+      - {series: 'pawl_zone_groups_at_risk{job="good",instance="a",zone="east",cause="moving"}', values: '3 0+0x11'}
+      - {series: 'pawl_zone_groups_at_risk{job="bad",instance="a",zone="east",cause="members"}', values: '1+0x12'}
     alert_rule_test:
       - {alertname: PawlZoneAtRisk, eval_time: 0m}
       - alertname: PawlZoneAtRisk
