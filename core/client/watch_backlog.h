@@ -22,8 +22,8 @@ class Backlog {
   bool empty() const { return entries_.empty(); }
   bool contains(WatchId id) const { return entries_.contains(id); }
 
-  /// Whose position is read next. Every second read is for the one furthest behind, which gathers the others
-  /// on its way. The rest are for whoever has waited longest.
+  /// The watcher whose position is read next. This alternates between the one that is furthest behind,
+  /// whose reads also serve those that it reaches, and the one that has waited longest.
   WatchId next_reader();
   /// Extends a read to the keys of the other watchers, if there are so many that this is cheaper.
   void widen(store::ReadEventsRequest& read) const;

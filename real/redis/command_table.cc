@@ -262,7 +262,7 @@ constexpr std::array kSubcommands = std::to_array<CommandFacts>({
     {"config|get", -3, "admin noscript loading stale", 0, 0, 0, "server", "pattern [pattern ...]",
      "Returns the settings that match the patterns"},
     {"config|set", -4, "admin noscript loading stale", 0, 0, 0, "server", "notify-keyspace-events classes",
-     "Accepts this one setting; keyspace notifications are always on for whoever subscribes"},
+     "Accepts this one setting; keyspace notifications are always enabled"},
     {"config|resetstat", 2, "admin noscript loading stale", 0, 0, 0, "server", "",
      "Accepted for compatibility; has no effect"},
     {"slowlog|get", -2, "admin loading stale", 0, 0, 0, "server", "[count]",

@@ -50,7 +50,7 @@ class Source {
 
   /// Makes the calls at once, and returns the first error.
   grpc::Status attempt(const char* method, std::span<const Exchange> calls, Duration timeout) const;
-  /// Returns an error only if `is_expected`, which must not accept one for ever while etcd is away.
+  /// Returns an error only if `is_expected`, which must eventually reject errors while etcd is down.
   grpc::Status call(const char* method, std::span<const Exchange> calls,
                     const std::function<bool(const grpc::Status&)>& is_expected = nullptr);
   grpc::Status log_in(Duration timeout);

@@ -73,7 +73,7 @@ bool ServerCommands::info(const Command& command) {
 bool ServerCommands::config(const Command& command) {
   if (is_word(command[1], "RESETSTAT")) return responder_.say_ok();
   if (is_word(command[1], "SET") && command.size() == 4 && is_word(command[2], "NOTIFY-KEYSPACE-EVENTS")) {
-    // Programs set it before they subscribe. Notifications are always on for whoever does.
+    // Programs set it before they subscribe. Notifications are always enabled.
     const std::string refusal = check_event_classes(command[3]);
     return refusal.empty() ? responder_.say_ok() : responder_.say_error(refusal);
   }
