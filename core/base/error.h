@@ -42,6 +42,18 @@ enum class ErrorCode : std::uint8_t {
 };
 inline constexpr int kErrorCodeCount = 25;
 
+/// Tells errors of one code apart, where a port or a tool must. The numbers are those of error.proto.
+enum class ErrorReason : std::uint8_t {
+  None,
+  NotAnInteger,
+  NotADecimal,
+  Overflow,
+  ValueTooLong,
+  TooManyDeletions,
+  ImportLost,
+};
+inline constexpr int kErrorReasonCount = 7;
+
 struct Error {
   ErrorCode code;
   /// For people: what is wrong and what to do. Decides nothing.
@@ -50,6 +62,7 @@ struct Error {
   std::uint64_t revision = 0;
   /// With AlreadyDone: what was done is the else branch of a transaction.
   bool took_else = false;
+  ErrorReason reason = ErrorReason::None;
   bool operator==(const Error&) const = default;
 };
 

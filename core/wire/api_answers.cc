@@ -8,6 +8,7 @@
 #include "core/base/overloaded.h"
 #include "core/machine/name_kinds.h"
 #include "core/wire/api.h"
+#include "core/wire/error_reason.h"
 #include "core/wire/store_codec.h"
 #include "core/wire/utf8.h"
 
@@ -93,6 +94,8 @@ void write_error(const Error& error, const LeaderHint& leader, v1::Error& out) {
   out.set_detail(to_utf8(machine::with_remedy(error, kRemedies)));
   out.set_revision(error.revision);
   out.set_took_else(error.took_else);
+  static_assert(v1::Error::Reason_ARRAYSIZE == kErrorReasonCount);
+  out.set_reason(static_cast<v1::Error::Reason>(error.reason));
   if (leader.node == kNobody) return;
   out.mutable_leader()->set_id(leader.node.value);
   out.mutable_leader()->set_address(leader.address);
@@ -109,7 +112,8 @@ std::expected<ApiError, WireError> read_error(const v1::Error& error) {
   return ApiError{.error = {.code = code,
                             .detail = error.detail(),
                             .revision = error.revision(),
-                            .took_else = error.took_else()},
+                            .took_else = error.took_else(),
+                            .reason = read_error_reason(error.reason(), code, error.detail())},
                   .leader = {.node = {error.leader().id()},
                              .address = error.leader().address(),
                              .groups = std::max<std::uint64_t>(error.leader().groups(), 1)}};

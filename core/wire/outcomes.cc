@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/wire/error_reason.h"
 #include "core/wire/locks/operations.h"
 #include "core/wire/sequences/operations.h"
 #include "core/wire/store_codec.h"
@@ -78,11 +79,14 @@ std::expected<machine::Outcome, WireError> outcome_of(std::expected<Part, WireEr
 std::expected<machine::Outcome, WireError> read_error_of(proto::Error& from) {
   const int code = from.code();
   if (code < 1 || code > kErrorCodeCount) return wrong("Error.code is missing or from a newer version");
+  const ErrorReason reason =
+      read_error_reason(from.reason(), static_cast<ErrorCode>(code - 1), from.detail());
   // Not std::unexpected of the outer type: the outcome itself is the error.
   machine::Outcome outcome{std::unexpect, Error{.code = static_cast<ErrorCode>(code - 1),
                                                 .detail = std::move(*from.mutable_detail()),
                                                 .revision = from.revision(),
-                                                .took_else = from.took_else()}};
+                                                .took_else = from.took_else(),
+                                                .reason = reason}};
   return outcome;
 }
 
@@ -94,6 +98,7 @@ void write_outcome(const machine::Outcome& from, proto::Outcome& to) {
   to.mutable_error()->set_detail(from.error().detail);
   to.mutable_error()->set_revision(from.error().revision);
   to.mutable_error()->set_took_else(from.error().took_else);
+  to.mutable_error()->set_reason(std::to_underlying(from.error().reason));
 }
 
 std::expected<machine::Outcome, WireError> read_outcome(proto::Outcome& from) {

@@ -81,8 +81,8 @@ store::ImportReply Target::send(store::ImportRequest step) try {
   revision_ = reply.revision;
   return reply;
 } catch (const Failure& failure) {
-  // Somebody else goes on with it.
-  if (failure.error.detail.contains("taken over") || failure.error.detail.contains("no import")) step_ = 0;
+  // Another client goes on with it.
+  if (failure.error.reason == ErrorReason::ImportLost) step_ = 0;
   throw;
 }
 

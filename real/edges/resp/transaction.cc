@@ -22,7 +22,7 @@ constexpr const char* kOptionsDiffer =
 
 std::size_t held_bytes_of(const machine::Step& step) {
   if (const auto* operation = std::get_if<machine::StoreOperation>(&step))
-    return kStepBytes + machine::size_bytes(machine::Request{{}, *operation});
+    return kStepBytes + operation->name.size() + encoded_size(*operation->step);
   return kStepBytes + std::visit([](const auto& it) { return it.name.size(); }, step);
 }
 
