@@ -1,5 +1,5 @@
 pawl_core_library(pawl_node effects.cc listing.cc liveness.cc member_order.cc node.cc pipelines.cc placement.cc pools.cc rounds.cc routing.cc steward.cc workload.cc zones.cc
-             group/admission.cc group/agreement.cc group/applied_state.cc group/awaiting.cc group/calendar.cc
+             group/admission.cc group/backlog.cc group/agreement.cc group/applied_state.cc group/awaiting.cc group/calendar.cc
              group/disk_health.cc group/disk_watch.cc group/divergence_detector.cc group/ephemeral_keys.cc group/forwarder.cc
              group/forwarding.cc group/group.cc group/inquiry.cc group/leader_tracker.cc group/leadership_transfer.cc
              group/lease_book.cc group/leases.cc group/options.cc group/pending_requests.cc group/proposer.cc

@@ -14,7 +14,6 @@
 #include "core/machine/commit/footprint.h"
 #include "core/machine/ranges/routing.h"
 #include "core/node/group/proposer.h"
-#include "core/node/group/value_loader.h"
 #include "core/node/level_too_low.h"
 
 namespace pawl::node {
@@ -23,16 +22,6 @@ namespace {
 
 /// Every step scans the held requests, so their number is limited.
 const tunable::Limit kHeldMax({"limit.requests-held-for-an-election", 10'000, 1, 4});
-
-/// The requests that wait for a change, a transaction or a value.
-std::uint64_t count_parked(const Admission::Dependencies& deps, const StepContext& ctx) {
-  return deps.parked_count() + ctx.queued.count() + ctx.loader.count();
-}
-
-/// A local read may be parked when it runs, so it needs a place too.
-std::uint64_t count_parked_or_local(const Admission::Dependencies& deps, const StepContext& ctx) {
-  return count_parked(deps, ctx) + deps.local_reads.load().count;
-}
 
 }  // namespace
 
@@ -56,12 +45,7 @@ void Admission::receive(FromClient& input, StepContext& ctx) {
 
 void Admission::admit(const Dependencies& deps, StepContext& ctx) {
   if (ctx.arrivals.empty() && held_.empty() && turns_.is_idle()) return;
-  const ForwardedOut& outgoing = deps.forwarder.outgoing();
-  const LocalReads::Load others{outgoing.waiting_count() + count_parked(deps, ctx), outgoing.waiting_bytes()};
-  const auto all_others = [&] {
-    return LocalReads::Load{others.count + held_count() + deps.pending.count(), others.bytes};
-  };
-  deps.local_reads.take_stale(all_others(), ctx);
+  deps.local_reads.take_stale(deps.backlog, ctx);
   const raft::Status status = ctx.raft.status();
   const bool gives_turns =
       status.role == raft::Role::Leader && !ctx.lifecycle.is_retiring && !must_hold(status, deps, ctx);
@@ -82,14 +66,11 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
       ctx.refuse(arrival.waiter, ErrorCode::ShuttingDown, "this node is shutting down; try another node");
     }
   } else if (status.role == raft::Role::Leader) {
-    const Proposer::Backlog backlog{.count = held_count() + count_parked_or_local(deps, ctx),
-                                    .bytes = held_bytes()};
-    Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
+    Proposer(deps.pending, deps.leases, deps.disk, deps.backlog).admit(ctx);
     turns_.start_turns(ctx);
   } else {
-    deps.local_reads.take(all_others(), ctx);
-    for (Arrival& arrival : ctx.arrivals)
-      deps.forwarder.forward(arrival, status, deps.local_reads.load(), ctx);
+    deps.local_reads.take(deps.backlog, ctx);
+    for (Arrival& arrival : ctx.arrivals) deps.forwarder.forward(arrival, status, deps.backlog, ctx);
   }
 }
 
@@ -98,11 +79,9 @@ void Admission::requeue(std::vector<Arrival> retries) {
                std::make_move_iterator(retries.end()));
 }
 
-bool Admission::has_room_to_delay(const Dependencies& deps, const StepContext& ctx) const {
-  const std::uint64_t count = deps.pending.count() + deps.parked_count() + ctx.queued.count() +
-                              ctx.loader.count() + turns_.count() + ctx.arrivals.size();
-  return count <= ctx.options.waiting_count_max / 2 &&
-         deps.pending.bytes() + turns_.bytes() <= ctx.options.waiting_bytes_max / 4;
+bool Admission::has_room_to_delay(const Dependencies& deps, const StepContext& ctx) {
+  return deps.backlog.count() + ctx.arrivals.size() <= ctx.options.waiting_count_max / 2 &&
+         deps.backlog.kept_bytes() <= ctx.options.waiting_bytes_max / 4;
 }
 
 Instant Admission::wake_at(const Dependencies& deps, const StepContext& ctx) const {
@@ -124,9 +103,8 @@ Instant Admission::wake_for_held(const Dependencies& deps, const StepContext& ct
   };
   if (std::ranges::any_of(held_, is_stale)) return at_once;
   // Requests that cannot be refused have taken the room of a held one, which the next step refuses.
-  if (deps.pending.count() + held_count() + count_parked_or_local(deps, ctx) >
-          ctx.options.waiting_count_max ||
-      deps.pending.bytes() + held_bytes_ > ctx.options.waiting_bytes_max)
+  if (deps.backlog.count() > ctx.options.waiting_count_max ||
+      deps.backlog.kept_bytes() > ctx.options.waiting_bytes_max)
     return at_once;
   Instant at = deps.forwarder.outgoing().next_deadline();
   for (const Instant until : {deps.transfer.hold_until(), deps.leader.wait_until()})
@@ -169,10 +147,8 @@ void Admission::hold(const raft::Status& status, const Dependencies& deps, StepC
       continue;
     }
     const std::uint64_t bytes = bytes_of(arrival.content);
-    if (!has_place ||
-        deps.pending.count() + held_count() + count_parked_or_local(deps, ctx) >=
-            ctx.options.waiting_count_max ||
-        deps.pending.bytes() + held_bytes_ + bytes > ctx.options.waiting_bytes_max) {
+    if (!has_place || deps.backlog.count() >= ctx.options.waiting_count_max ||
+        deps.backlog.kept_bytes() + bytes > ctx.options.waiting_bytes_max) {
       ++ctx.refused;
       ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
       continue;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/node/group/backlog.h"
 #include "core/node/group/ephemeral_keys.h"
 #include "core/node/group/forwarder.h"
 #include "core/node/group/leader_tracker.h"
@@ -25,13 +26,10 @@ class Admission {
     Leases& leases;
     Forwarder& forwarder;
     LocalReads& local_reads;
-    const QueryResponder& queries;
-    const EphemeralKeys& ephemeral;
     const LeaderTracker& leader;
     const LeadershipTransfer& transfer;
     const DiskWatch& disk;
-
-    std::uint64_t parked_count() const { return queries.count() + ephemeral.parked_count(); }
+    Backlog backlog;
   };
 
   /// Adds a local client's request to the step's arrivals.
@@ -49,7 +47,7 @@ class Admission {
  private:
   static bool must_hold(const raft::Status& status, const Dependencies& deps, const StepContext& ctx);
   /// Whether the limits leave room for the step's arrivals to wait for turns, and as much for all others.
-  bool has_room_to_delay(const Dependencies& deps, const StepContext& ctx) const;
+  static bool has_room_to_delay(const Dependencies& deps, const StepContext& ctx);
   Instant wake_for_held(const Dependencies& deps, const StepContext& ctx) const;
   /// Moves the held requests to the front of the step's arrivals.
   void take_held(StepContext& ctx);

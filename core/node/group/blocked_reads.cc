@@ -41,7 +41,7 @@ std::vector<BlockedReads::Read> BlockedReads::take_expired(Instant now) {
   return expired;
 }
 
-std::deque<BlockedReads::Read> BlockedReads::take_all() {
+std::vector<BlockedReads::Read> BlockedReads::take_all() {
   BlockedReads all = std::exchange(*this, {});
   for (auto& [hold, reads] : all.by_hold_) std::ranges::move(reads, std::back_inserter(all.deferred_));
   return std::move(all.deferred_);

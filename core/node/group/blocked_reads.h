@@ -3,7 +3,6 @@
 // a step that has work to spare. Any later state gives a linearizable response.
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <utility>
 #include <vector>
@@ -27,9 +26,9 @@ class BlockedReads {
   bool waits_for_holds() const { return !by_hold_.empty(); }
   /// Those whose holds are gone.
   std::vector<Read> take_released(const commit::Ledger& ledger);
-  std::deque<Read> take_deferred() { return std::exchange(deferred_, {}); }
+  std::vector<Read> take_deferred() { return std::exchange(deferred_, {}); }
   std::vector<Read> take_expired(Instant now);
-  std::deque<Read> take_all();
+  std::vector<Read> take_all();
 
   Instant wake_at(Instant now) const;
   std::uint64_t count() const { return held_count_ + deferred_.size(); }
@@ -39,7 +38,7 @@ class BlockedReads {
   std::uint64_t held_count_ = 0;
   /// No deadline in by_hold_ is earlier.
   Instant next_deadline_ = kNever;
-  std::deque<Read> deferred_;
+  std::vector<Read> deferred_;
 };
 
 }  // namespace pawl::node

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <optional>
 
 #include "core/base/ids.h"
@@ -81,7 +81,7 @@ class DiskWatch {
   Instant stands_since() const { return std::max(under_way_.front().given_at, progressed_at_); }
 
   DiskLimits limits_;
-  std::deque<Write> under_way_;
+  std::list<Write> under_way_;
   Instant progressed_at_;
   std::uint64_t unwritten_bytes_ = 0;
   bool hangs_ = false;

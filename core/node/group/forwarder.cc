@@ -11,7 +11,7 @@
 
 namespace pawl::node {
 
-void Forwarder::forward(Arrival& arrival, const raft::Status& status, LocalReads::Load local,
+void Forwarder::forward(Arrival& arrival, const raft::Status& status, const Backlog& backlog,
                         StepContext& ctx) {
   const bool can_forward = arrival.when_not_leader == WhenNotLeader::Forward && status.leader != kNobody &&
                            arrival.waiter.peer == kNobody;
@@ -33,8 +33,8 @@ void Forwarder::forward(Arrival& arrival, const raft::Status& status, LocalReads
     ctx.respond(arrival.waiter, std::unexpected(valid.error()));
     return;
   }
-  if (local.count + outgoing_.waiting_count() >= ctx.options.waiting_count_max ||
-      local.bytes + outgoing_.waiting_bytes() + bytes_of(arrival.content) > ctx.options.waiting_bytes_max) {
+  if (backlog.count() >= ctx.options.waiting_count_max ||
+      backlog.forwarded_bytes() + bytes_of(arrival.content) > ctx.options.waiting_bytes_max) {
     PAWL_SOMETIMES("node.refuses-to-forward-too-many-wait");
     ++ctx.refused;
     ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");

@@ -18,7 +18,7 @@ class Forwarder {
       : outgoing_(options.life, options.forward_timeout), incoming_(options.forwarded_ids_max) {}
 
   /// On a node that does not lead: forwards the request or refuses it.
-  void forward(Arrival& arrival, const raft::Status& status, LocalReads::Load local, StepContext& ctx);
+  void forward(Arrival& arrival, const raft::Status& status, const Backlog& backlog, StepContext& ctx);
   /// Adds a peer's request to the step's arrivals, unless it is stale or a duplicate.
   void on_request(ForwardedRequest& request, NodeId from, const LeaderTracker& leader, StepContext& ctx);
   void on_response(ForwardedOutcome& response, QueryResponder& queries, const Leases& leases,

@@ -275,7 +275,7 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
   if (local_reads_.load().count > 0) {
     const std::size_t others = ctx.logged_reads.size();
     local_reads_.serve(queries_, ctx);
-    refuse_excess_retries(others, count_waiting() - forwarded().count, ctx);
+    refuse_excess_retries(others, count_waiting() - backlog().forwarded_count(), ctx);
   }
   // The next step may be far off, and should not find leases that have ended.
   if (!output.committed.empty() && leases_.count() > 0) leases_.refresh(ctx);
@@ -369,7 +369,7 @@ Instant Group::wake_at(Instant raft_timer, const StepContext& ctx) {
 }
 
 Admission::Dependencies Group::admission_dependencies() {
-  return {pending_, leases_, forwarder_, local_reads_, queries_, ephemeral_, leader_, transfer_, disk()};
+  return {pending_, leases_, forwarder_, local_reads_, leader_, transfer_, disk(), backlog()};
 }
 
 void Group::set_limits(const Resources& limits) {
@@ -398,9 +398,9 @@ Status Group::status() const {
       .applied_time = state_.time(),
       .digest = state_.digest(),
       .waiting_requests = count_waiting(),
-      .waiting_bytes = pending_.bytes() + admission_.held_bytes(),
-      .forwarded_waiting = forwarded().count,
-      .forwarded_bytes = forwarded().bytes,
+      .waiting_bytes = backlog().kept_bytes(),
+      .forwarded_waiting = backlog().forwarded_count(),
+      .forwarded_bytes = backlog().forwarded_bytes(),
       .forwarded_ids = forwarder_.incoming().most_ids(),
       .sequences = raft_.is_hollow() ? snapshots_.remote_sequences() : state_.machine().sequence_count(),
       .timed_keys = state_.machine().answered().timed_count(),

@@ -91,13 +91,10 @@ class Group {
   bool has_waiting_reads() const { return pending_.has_reads(); }
   bool awaits_confirmation() const { return pending_.has_reads() || read_indexes_.has_waiting(); }
   /// Status::waiting_requests.
-  std::uint64_t count_waiting() const {
-    return pending_.count() + queries_.count() + queued_.count() + admission_.held_count() +
-           forwarded().count + loader_.count() + ephemeral_.parked_count();
-  }
+  std::uint64_t count_waiting() const { return backlog().count(); }
   /// Of the requests that wait here, as Resources::waiting_bytes.
   std::uint64_t waiting_bytes() const {
-    return std::max(pending_.bytes() + admission_.held_bytes(), forwarded().bytes);
+    return std::max(backlog().kept_bytes(), backlog().forwarded_bytes());
   }
   bool rests() const { return quiescence_.is_quiescent(); }
   Resources usage() const;
@@ -110,9 +107,9 @@ class Group {
   void dispatch_raft(const raft::Message& message, NodeId from, Choices& choices, StepContext& ctx);
   void dispatch_reads(const ReadRound& round, NodeId from, StepContext& ctx);
   /// What waits for the leader.
-  LocalReads::Load forwarded() const {
-    return {forwarder_.outgoing().waiting_count() + local_reads_.load().count,
-            forwarder_.outgoing().waiting_bytes() + local_reads_.load().bytes};
+  Backlog backlog() const {
+    return {pending_,    admission_, queries_, ephemeral_, queued_, loader_, forwarder_.outgoing(),
+            local_reads_};
   }
   void advance(const Liveness* liveness, Choices& choices, StepContext& ctx);
   void excuse_slow_work(const Shared& shared, StepContext& ctx);

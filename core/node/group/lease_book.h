@@ -12,7 +12,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <map>
 #include <optional>
 #include <set>
@@ -89,11 +89,11 @@ class LeaseBook {
   LogIndex first_own_;
   /// Entries under way that renew what is not in the book: the newest for each claim, and all in their order.
   std::map<Claim, LogIndex> renewed_by_;
-  std::deque<std::pair<LogIndex, Claim>> renewing_;
+  std::list<std::pair<LogIndex, Claim>> renewing_;
   std::map<Claim, Told> told_;
   /// When each is looked at that is not about to end: it may have been renewed by then.
   std::set<std::pair<ClusterTime, Claim>> looks_;
-  std::deque<std::pair<LogIndex, Claim>> ending_;
+  std::list<std::pair<LogIndex, Claim>> ending_;
   std::multiset<Claim> ending_claims_;
   /// When slow work last ended, and until when all slow work so far extends a lease that is long enough.
   ClusterTime slow_work_ended_;

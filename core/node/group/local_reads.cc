@@ -66,9 +66,9 @@ bool may_need_recent_history(const Arrival& arrival) {
           store::request_as<store::GetSpaceRequest>(*read) != nullptr || store::read_timestamp(*read) != 0);
 }
 
-bool LocalReads::has_room(Load others, const Arrival& arrival, const StepContext& ctx) const {
-  return load_.count + others.count < ctx.options.waiting_count_max &&
-         load_.bytes + others.bytes + bytes_of(arrival.content) <= ctx.options.waiting_bytes_max;
+bool LocalReads::has_room(const Backlog& backlog, const Arrival& arrival, const StepContext& ctx) {
+  return backlog.count() < ctx.options.waiting_count_max &&
+         backlog.forwarded_bytes() + bytes_of(arrival.content) <= ctx.options.waiting_bytes_max;
 }
 
 void LocalReads::add(Arrival&& arrival, Batch& batch) {
@@ -77,7 +77,7 @@ void LocalReads::add(Arrival&& arrival, Batch& batch) {
   batch.reads.push_back(std::move(arrival));
 }
 
-void LocalReads::take_stale(Load others, StepContext& ctx) {
+void LocalReads::take_stale(const Backlog& backlog, StepContext& ctx) {
   const auto is_stale = [](const Arrival& it) { return it.when_not_leader == WhenNotLeader::ReadStale; };
   if (std::ranges::none_of(ctx.arrivals, is_stale)) return;
   const bool has_replica = ctx.raft.members().is_member(ctx.options.raft.self) && !ctx.raft.is_hollow() &&
@@ -87,7 +87,7 @@ void LocalReads::take_stale(Load others, StepContext& ctx) {
     if (!is_stale(it)) return false;
     if (!has_replica || ctx.lifecycle.is_retiring || !can_answer(it, ctx))
       ctx.refuse(it.waiter, ErrorCode::NotLeader, "this node's replica cannot answer the request");
-    else if (!has_room(others, it, ctx))
+    else if (!has_room(backlog, it, ctx))
       ctx.refuse(it.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
     else
       add(std::move(it), batch);
@@ -96,7 +96,7 @@ void LocalReads::take_stale(Load others, StepContext& ctx) {
   if (!batch.reads.empty()) batches_.push_back(std::move(batch));
 }
 
-void LocalReads::take(Load others, StepContext& ctx) {
+void LocalReads::take(const Backlog& backlog, StepContext& ctx) {
   const NodeId leader = ctx.raft.leader();
   const Term term = ctx.raft.term();
   if (!ctx.has_read_rounds() || leader == kNobody || !ctx.raft.supports(term)) return;
@@ -110,7 +110,7 @@ void LocalReads::take(Load others, StepContext& ctx) {
   take_arrivals(ctx, [&](Arrival& it) {
     const bool is_first_attempt = it.since == kNever && it.waiter.peer == kNobody;
     if (it.when_not_leader != WhenNotLeader::Forward || !is_first_attempt || !can_answer(it, ctx) ||
-        !has_room(others, it, ctx))
+        !has_room(backlog, it, ctx))
       return false;
     const auto* query = std::get_if<machine::Query>(&it.content);
     request.awaits_changes = request.awaits_changes || (query != nullptr && machine::may_wait(*query));

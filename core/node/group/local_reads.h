@@ -3,9 +3,10 @@
 // read index. Whatever goes wrong, a read goes to the leader instead, so it has only one attempt here.
 
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <vector>
 
+#include "core/node/group/backlog.h"
 #include "core/node/group/query_responder.h"
 #include "core/node/group/step_context.h"
 
@@ -16,16 +17,15 @@ bool may_need_recent_history(const Arrival& arrival);
 
 class LocalReads {
  public:
-  /// What the forwarded requests take of the limits, which they share with these reads.
   struct Load {
     std::uint64_t count = 0;
     std::uint64_t bytes = 0;
   };
 
   /// Takes the arrivals that may be stale. They need no leader.
-  void take_stale(Load others, StepContext& ctx);
+  void take_stale(const Backlog& backlog, StepContext& ctx);
   /// On a follower: takes the arrivals that it can answer, and asks the leader for their index.
-  void take(Load others, StepContext& ctx);
+  void take(const Backlog& backlog, StepContext& ctx);
   void on_response(const IndexResponse& response, NodeId from, const StepContext& ctx);
   /// Call after the step's inputs, so that the entries that came with a response count.
   void learn_commit(StepContext& ctx) const;
@@ -57,7 +57,7 @@ class LocalReads {
     }
   };
 
-  bool has_room(Load others, const Arrival& arrival, const StepContext& ctx) const;
+  static bool has_room(const Backlog& backlog, const Arrival& arrival, const StepContext& ctx);
   void add(Arrival&& arrival, Batch& batch);
   /// False if the step has no more work to spare.
   bool answer(Batch& batch, QueryResponder& queries, StepContext& ctx);
@@ -65,7 +65,7 @@ class LocalReads {
   void give_up(Arrival& read, StepContext& ctx);
 
   /// In the order of their requests.
-  std::deque<Batch> batches_;
+  std::list<Batch> batches_;
   Load load_;
   std::uint64_t last_id_ = 0;
   /// The highest index that the leader of `known_term_` has given.

@@ -107,7 +107,7 @@ void Proposer::add_ephemeral(Arrival& arrival, StepContext& ctx) {
   if (!valid) return ctx.respond(arrival.waiter, std::unexpected(std::move(valid.error())));
   const std::uint64_t bytes = request == nullptr ? 0 : machine::size_bytes(*request);
   if (count_waiting() >= ctx.options.waiting_count_max ||
-      pending_.bytes() + backlog_.bytes + draft_.bytes + bytes > ctx.options.waiting_bytes_max) {
+      backlog_.kept_bytes() + draft_.bytes + bytes > ctx.options.waiting_bytes_max) {
     ++ctx.refused;
     return ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
   }
@@ -209,8 +209,7 @@ bool Proposer::refuse_for_limits(const Arrival& arrival, std::uint64_t bytes, St
     return true;
   }
   const std::uint64_t waiting = count_waiting();
-  const bool is_too_much =
-      pending_.bytes() + backlog_.bytes + draft_.bytes + bytes > ctx.options.waiting_bytes_max;
+  const bool is_too_much = backlog_.kept_bytes() + draft_.bytes + bytes > ctx.options.waiting_bytes_max;
   if (is_too_much || waiting >= ctx.options.waiting_count_max) {
     PAWL_SOMETIMES("node.refuses-a-request-too-many-bytes-wait", is_too_much);
     PAWL_SOMETIMES("node.refuses-a-request-too-many-wait", waiting >= ctx.options.waiting_count_max);
@@ -272,7 +271,7 @@ void Proposer::begin_read(StepContext& ctx) {
 }
 
 std::uint64_t Proposer::count_waiting() const {
-  return pending_.count() + backlog_.count + draft_.waiters.size() + queries_.size();
+  return backlog_.count() + draft_.waiters.size() + queries_.size();
 }
 
 }  // namespace pawl::node

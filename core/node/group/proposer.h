@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/machine/store/needed_values.h"
+#include "core/node/group/backlog.h"
 #include "core/node/group/disk_watch.h"
 #include "core/node/group/leases.h"
 #include "core/node/group/pending_requests.h"
@@ -15,13 +16,7 @@ namespace pawl::node {
 
 class Proposer {
  public:
-  /// Held requests and parked queries, which count towards the same limits as pending requests.
-  struct Backlog {
-    std::uint64_t count = 0;
-    std::uint64_t bytes = 0;
-  };
-
-  Proposer(PendingRequests& pending, Leases& leases, const DiskWatch& disk, Backlog backlog)
+  Proposer(PendingRequests& pending, Leases& leases, const DiskWatch& disk, const Backlog& backlog)
       : pending_(pending), leases_(leases), disk_(disk), backlog_(backlog) {}
 
   /// Admits or refuses each of the step's arrivals. Call once.
@@ -50,7 +45,7 @@ class Proposer {
   PendingRequests& pending_;
   Leases& leases_;
   const DiskWatch& disk_;
-  Backlog backlog_;
+  const Backlog& backlog_;
   Draft draft_;
   std::vector<WaitingQuery> queries_;
   std::uint64_t ephemeral_calls_ = 0;

@@ -1,7 +1,7 @@
 #pragma once
 // The leader's side of a ReadRound: gives followers their read indexes, and has the voters confirm its term.
 
-#include <deque>
+#include <list>
 #include <span>
 
 #include "core/node/group/step_context.h"
@@ -33,7 +33,7 @@ class ReadIndexes {
   };
 
   /// In the order of their tickets.
-  std::deque<Waiting> waiting_;
+  std::list<Waiting> waiting_;
 };
 
 }  // namespace pawl::node

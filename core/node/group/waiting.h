@@ -2,7 +2,7 @@
 // Who waits for which log index, and who waits for which read barrier.
 
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -77,8 +77,8 @@ class Waiting {
   std::uint64_t count() const { return count_; }
 
  private:
-  std::deque<WaitingEntry> entries_;
-  std::deque<WaitingReads> reads_;
+  std::list<WaitingEntry> entries_;
+  std::list<WaitingReads> reads_;
   std::uint64_t bytes_ = 0;
   std::uint64_t count_ = 0;
 };
