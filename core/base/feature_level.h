@@ -19,7 +19,8 @@ inline constexpr FeatureLevel kIsolationLevel = 3;
 /// and sequential prefixes can be deleted, the history shares values that were appended to or kept,
 /// followers answer reads, and a space can be imported.
 inline constexpr FeatureLevel kCleanupLevel = 4;
-/// A range deletion reports whether it fits in the history, and a scan can report times to live.
+/// A range deletion reports whether it fits in the history, a scan can report times to live, a write at an
+/// offset costs only its own size, and ports have short-lived idempotency keys.
 inline constexpr FeatureLevel kUndoLevel = 5;
 /// The highest level that this binary supports.
 inline constexpr FeatureLevel kSupportedLevel = 5;

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/machine/requests/request_key.h"
+
 namespace pawl::client {
 namespace {
 
@@ -34,6 +36,10 @@ std::string make_request_key(WallTime wall, Choices& choices) {
   write_hex(&key[24], random_30 & 0xffffU, 4);
   write_hex(&key[28], random_32, 8);
   return key;
+}
+
+std::string make_port_key(WallTime wall, Choices& choices) {
+  return machine::kPortKeyMark + make_request_key(wall, choices);
 }
 
 }  // namespace pawl::client

@@ -11,7 +11,7 @@ pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc request_batch
              sequences/replay.cc sequences/stale_expiries.cc sequences/stored_sequences.cc sequences/validate.cc
              responses.cc commit/footprint.cc commit/ledger.cc commit/operations.cc commit/participant.cc
              commit/probe.cc commit/span_set.cc commit/spans.cc commit/value_cost.cc
-             store/applying.cc store/decimal.cc store/ephemeral.cc store/fields.cc store/key_index.cc store/key_table.cc store/lifetimes.cc
+             store/applying.cc store/decimal.cc store/ephemeral.cc store/fields.cc store/key_index.cc store/key_table.cc store/version.cc requests/packed_answer.cc store/lifetimes.cc
              store/operations.cc store/reader.cc store/row_tracker.cc store/space.cc store/validate.cc store/writer.cc
              store/cold_value.cc store/needed_values.cc store/version_changes.cc
              store/sequential.cc streams/batch.cc streams/requests.cc streams/streams.cc

@@ -37,9 +37,13 @@ bool EntryRun::advance(StateMachine& machine, const RequestBatch& requests, std:
       PAWL_SOMETIMES("machine.keys-of-a-session-are-deleted-in-portions", machine.has_orphans());
     } else if (stage_ == Stage::Request) {
       if (next_request_ % StateMachine::kForeseen == 0) machine.foresee(requests, next_request_);
-      const Request& next = *request;
-      if (!allowance.allows_ranges && participant.may_be_long(next)) return false;
-      outcomes.push_back(participant.admit(next));
+      if (const auto set = request.plain_set(); set && participant.can_run_at_once(*set)) {
+        outcomes.push_back(participant.run(*set));
+      } else {
+        const Request& next = *request;
+        if (!allowance.allows_ranges && participant.may_be_long(next)) return false;
+        outcomes.push_back(participant.admit(next));
+      }
       ++request;
       ++next_request_;
       uncounted = 1;

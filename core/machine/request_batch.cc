@@ -28,11 +28,12 @@ std::optional<PlainSet> as_plain_set(const Request& request) {
 void unpack_into(const PlainSet& from, Request& request, std::shared_ptr<store::Step>& step) {
   if (step.use_count() != 2) {
     PAWL_SOMETIMES("machine.unpacked-write-outlives-its-turn", step != nullptr);
-    step = std::make_shared<store::Step>(store::SetKeyRequest{});
-    request.operation = StoreOperation{{}, step};
+    step = std::make_shared<store::Step>();
+    step->value.emplace<store::SetKeyRequest>();
+    request.operation.emplace<StoreOperation>().step = step;
   }
   auto& set = std::get<store::SetKeyRequest>(step->value);
-  set.space = from.space;
+  if (set.space != from.space) set.space = from.space;
   set.key = from.key;
   set.value = Bytes(from.value);
   set.ttl_ms = from.ttl_ms;
@@ -40,7 +41,22 @@ void unpack_into(const PlainSet& from, Request& request, std::shared_ptr<store::
   store::assign_routing_name({from.space, from.key}, std::get<StoreOperation>(request.operation).name);
 }
 
+/// Whether a write in the buffer differs from a valid one only where that cannot matter.
+bool is_as_valid(const PlainSet& set, const PlainSet& valid) {
+  return !set.idempotency_key && set.space == valid.space && set.ttl_ms == valid.ttl_ms && !set.key.empty() &&
+         set.key.size() <= store::kKeySizeMax;
+}
+
 }  // namespace
+
+Request request_of(const PlainSet& set) {
+  auto step = std::make_shared<store::Step>();
+  step->value.emplace<store::SetKeyRequest>(std::string(set.space), std::string(set.key), Bytes(set.value))
+      .ttl_ms = set.ttl_ms;
+  return {std::optional<std::string>(set.idempotency_key),
+          StoreOperation{set.space.empty() ? std::string(set.key) : store::routing_name({set.space, set.key}),
+                         std::move(step)}};
+}
 
 const Request& RequestBatch::Iterator::operator*() const {
   if (!batch_->is_set(at_, sets_before_)) return batch_->others_[at_ - sets_before_];
@@ -113,13 +129,8 @@ std::vector<Request> RequestBatch::unpack() const& { return RequestBatch(*this).
 std::vector<Request> RequestBatch::unpack() && {
   if (sets_.empty()) return std::move(others_);
   std::vector<Request> requests(size());
-  for (std::size_t at = 0, sets = 0; at < requests.size(); ++at) {
-    std::shared_ptr<store::Step> step;
-    if (is_set(at, sets))
-      unpack_into(view_of(sets_[sets++]), requests[at], step);
-    else
-      requests[at] = std::move(others_[at - sets]);
-  }
+  for (std::size_t at = 0, sets = 0; at < requests.size(); ++at)
+    requests[at] = is_set(at, sets) ? request_of(view_of(sets_[sets++])) : std::move(others_[at - sets]);
   return requests;
 }
 
@@ -128,12 +139,15 @@ std::expected<void, Error> RequestBatch::validate() const {
     if (auto valid = machine::validate(request); !valid) return valid;
   Request request;
   std::shared_ptr<store::Step> step;
+  std::optional<PlainSet> valid_set;
   for (const Packed& packed : sets_) {
-    // Any small value is valid, so it need not be copied.
     PlainSet set = view_of(packed);
+    if (valid_set && is_as_valid(set, *valid_set)) continue;
+    // Any small value is valid, so it need not be copied.
     set.value = {};
     unpack_into(set, request, step);
     if (auto valid = machine::validate(request); !valid) return valid;
+    valid_set = set;
   }
   return {};
 }

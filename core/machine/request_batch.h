@@ -25,6 +25,8 @@ struct PlainSet {
   std::optional<std::string_view> idempotency_key{};
 };
 
+Request request_of(const PlainSet& set);
+
 class RequestBatch {
  public:
   /// Presents every element as a Request. The reference lasts until the iterator moves; copies last longer.
@@ -35,6 +37,11 @@ class RequestBatch {
 
     explicit Iterator(const RequestBatch& batch) : batch_(&batch) {}
     const Request& operator*() const;
+    /// None if the element is not in the buffer.
+    std::optional<PlainSet> plain_set() const {
+      if (!batch_->is_set(at_, sets_before_)) return std::nullopt;
+      return batch_->view_of(batch_->sets_[sets_before_]);
+    }
     Iterator& operator++();
     void operator++(int) { ++*this; }
     bool operator==(std::default_sentinel_t /*end*/) const { return at_ == batch_->size(); }

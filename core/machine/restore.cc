@@ -36,7 +36,7 @@ bool StateMachine::restore_head(const MachineHead& head) {
     return false;
   std::uint64_t before = kUnknownRoot;
   for (const MachineHead::RootExpired& each : head.roots_expired)
-    if (each.root <= std::exchange(before, each.root) || each.root >= kRoots) return false;
+    if (each.root <= std::exchange(before, each.root) || each.root > kPortRoot) return false;
   next_incarnation_ = head.next_incarnation;
   roots_ = RootTable(head.floor);
   calendar_ = head.calendar;
@@ -60,7 +60,7 @@ bool StateMachine::restore_store_row(const StoreRow& row) {
   if (commit::Ledger::owns(row)) return ledger_->restore(row);
   if (!keys_->restore(row)) return false;
   if (row.version && row.space == store::kSequenceExpiries)
-    stale_expiries_.restored(row.version->key, sequences_, *keys_);
+    stale_expiries_.restored(std::string(row.version->key()), sequences_, *keys_);
   return true;
 }
 

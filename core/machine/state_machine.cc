@@ -131,10 +131,7 @@ void StateMachine::foresee(const RequestBatch& requests, std::size_t first) cons
   std::array<std::uint32_t, kForeseen> hashes{};
   std::size_t count = 0;
   store::KeyPrefetch keys(*keys_);
-  const auto add_set = [&](const PlainSet& set) {
-    hashes[count++] = NameIndex::hash_of(set.key);
-    keys.add(set.space, set.key);
-  };
+  const auto add_set = [&](const PlainSet& set) { hashes[count++] = keys.add(set.space, set.key); };
   const auto add_other = [&](const Request& request) {
     hashes[count++] = NameIndex::hash_of(sequence_name(request.operation));
     if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation))

@@ -199,6 +199,8 @@ class StateMachine {
     std::uint64_t number_floor = 0;
   };
   // store/applying.cc
+  /// It has no idempotency key.
+  Outcome apply_one(const ApplyContext& context, const PlainSet& set);
   store::Writer writer(Applying& applying);
   Outcome change(const StoreOperation& operation, Applying& applying);
   bool holds(const StoreCondition& condition) const;

@@ -94,14 +94,27 @@ void account_for(Outcome& outcome, std::int64_t& last_number, std::size_t& respo
 
 const tunable::Limit kWrittenBytesMax({"limit.bytes-written-by-a-transaction", 8U << 20U, 200, 1000});
 
+/// Whether the step's version has the previous value, or most of it.
+bool rewrites_value(const StoreOperation& operation) {
+  const auto* set = store::request_as<store::SetKeyRequest>(operation);
+  return (set != nullptr && set->keep_value) ||
+         store::request_as<store::AppendKeyRequest>(operation) != nullptr ||
+         store::request_as<store::ExtendKeyRequest>(operation) != nullptr;
+}
+
 /// A step of a few bytes can write a new version of a large value, and all versions stay until the commit.
-void limit_writes(const Step& step, const store::KeyTable& keys, Outcome& outcome,
+/// From feature level 5 on, those of one key share what they have in common.
+void limit_writes(const Step& step, const store::KeyTable& keys, FeatureLevel level, Outcome& outcome,
                   std::size_t& written_bytes) {
   const auto* write = outcome ? store::reply_as<store::WriteReply>(*outcome) : nullptr;
   if (write == nullptr || !write->applied) return;
-  const store::Selection target = store::selection_of(*std::get<StoreOperation>(step).step);
-  if (const store::Version* version = keys.find(target.space, write->key.empty() ? target.key : write->key))
-    written_bytes += version->value.size();
+  const auto& operation = std::get<StoreOperation>(step);
+  const store::Selection target = store::selection_of(*operation.step);
+  if (const store::Version* version = keys.find(target.space, write->key.empty() ? target.key : write->key)) {
+    const store::Version* before = store::if_live(version->previous);
+    const bool shares = level >= kUndoLevel && before != nullptr && rewrites_value(operation);
+    written_bytes += version->size() - (shares ? before->size() : 0);
+  }
   if (kWrittenBytesMax.is_exceeded_by(written_bytes))
     outcome = std::unexpected(
         Error{ErrorCode::Exhausted, "the transaction would write more than 8 MiB of values in one group"});
@@ -137,7 +150,8 @@ Outcome refuse_step(const Transacted& done, std::size_t count, std::string_view 
       .append("): ")
       .append(error.detail)
       .append("; the transaction was rolled back");
-  return std::unexpected(Error{error.code, std::move(detail), error.revision});
+  return std::unexpected(Error{
+      .code = error.code, .detail = std::move(detail), .revision = error.revision, .reason = error.reason});
 }
 
 bool is_plain(const Transaction& transaction) {
@@ -234,7 +248,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
     Outcome outcome = std::visit(Overloaded{[&](const SequenceGet& it) { return look(it); },
                                             [&](const auto& it) { return change(it, applying); }},
                                  step);
-    limit_writes(step, *keys_, outcome, written_bytes);
+    limit_writes(step, *keys_, context.rules.level, outcome, written_bytes);
     account_for(outcome, applying.last_number, response_bytes);
     if (keys_->work().is_exhausted()) outcome = std::unexpected(store::too_much_work());
     if (!outcome && may_find_nothing(step) && outcome.error().code == ErrorCode::NotFound) {

@@ -7,6 +7,7 @@
 
 #include "core/machine/commit/operations.h"
 #include "core/machine/locks/validate.h"
+#include "core/machine/requests/request_key.h"
 #include "core/machine/sequences/eight_bytes.h"
 #include "core/machine/sequences/validate.h"
 #include "core/machine/store/fields.h"
@@ -74,6 +75,7 @@ namespace {
 
 /// A blank key is refused instead of being taken for "no key": its sender means to be safe against repeats.
 Valid validate_key(std::string_view key, const RequestLimits& limits) {
+  if (is_port_key(key)) return {};
   if (key.find_first_not_of(' ') == std::string_view::npos) {
     return invalid("the idempotency key is blank: omit it, or use a key that is unique to the request");
   }
@@ -95,7 +97,7 @@ std::size_t size_of(const SequenceAlter& alter) { return kLongBytes + alter.name
 std::size_t size_of(const StoreOperation& operation) {
   // Two tags and lengths. With more, a Redis DEL would take fewer names than at feature level 1.
   constexpr std::size_t kWrapperBytes = 12;
-  return kWrapperBytes + encoded_size(*operation.step) + gap_of(operation);
+  return kWrapperBytes + encoded_size(*operation.step);
 }
 std::size_t size_of(const StoreCondition& condition) {
   return kShortBytes + encoded_size(*condition.compare);
@@ -103,6 +105,14 @@ std::size_t size_of(const StoreCondition& condition) {
 template <class Short>
 std::size_t size_of(const Short& it) {
   return kShortBytes + it.name.size();
+}
+
+std::size_t gaps_of(const Transaction& transaction) {
+  std::size_t bytes = 0;
+  for (const Branch branch : kBranches)
+    for (const Step& step : steps_of(transaction, branch))
+      if (const auto* operation = std::get_if<StoreOperation>(&step)) bytes += gap_of(*operation);
+  return bytes;
 }
 
 std::size_t size_of(const Transaction& transaction) {
@@ -198,7 +208,20 @@ Valid validate(const Query& query, const RequestLimits& limits) {
 Valid validate(const Request& request) { return validate(request, kLogLimits); }
 Valid validate(const Query& query) { return validate(query, kLogLimits); }
 
-std::size_t encoded_size(const Transaction& transaction) { return size_of(transaction); }
+std::size_t size_without_gaps(const Transaction& transaction) { return size_of(transaction); }
+
+bool fits_only_without_gaps(const Transaction& transaction) {
+  const std::size_t gaps = gaps_of(transaction);
+  if (gaps == 0) return false;
+  const std::size_t bytes = size_of(transaction);
+  return bytes <= kTransactionBytesMax && bytes + gaps > kTransactionBytesMax;
+}
+
+/// Gaps never make it too large for an entry.
+std::size_t encoded_size(const Transaction& transaction) {
+  const std::size_t bytes = size_of(transaction);
+  return std::max(bytes, std::min<std::size_t>(bytes + gaps_of(transaction), kTransactionBytesMax));
+}
 
 std::uint32_t size_bytes(const Request& request) {
   std::size_t more_bytes = request.key ? request.key->size() : 0;
@@ -211,8 +234,8 @@ std::uint32_t size_bytes(const Request& request) {
   if (const auto* commit = std::get_if<CommitOperation>(&request.operation))
     more_bytes += encoded_size(*commit->request);
   const auto* transaction = std::get_if<Transaction>(&request.operation);
-  const std::size_t bytes =
-      transaction != nullptr ? size_of(*transaction) : kLongBytes + sequence_name(request.operation).size();
+  const std::size_t bytes = transaction != nullptr ? encoded_size(*transaction)
+                                                   : kLongBytes + sequence_name(request.operation).size();
   return static_cast<std::uint32_t>(bytes + more_bytes);
 }
 

@@ -28,16 +28,16 @@ bool ValueCache::trim() {
     CachedValue oldest = std::move(values_.front());
     values_.pop_front();
     bytes_ -= oldest.size;
-    const store::VersionPtr version = oldest.version.lock();
-    if (!version) continue;
-    if (std::exchange(version->was_read, false)) {
+    const std::shared_ptr<store::LargeValue> value = oldest.value.lock();
+    if (!value) continue;
+    if (std::exchange(value->was_read, false)) {
       PAWL_SOMETIMES("cache.read-value-gets-a-second-chance");
       add(std::move(oldest));
     } else {
       PAWL_SOMETIMES("cache.value-is-evicted");
       work += oldest.size;
       kEvictionWorkMin.note_use(work);
-      store::evict(version, std::move(oldest.row));
+      store::evict(value, std::move(oldest.row));
     }
   }
   return bytes_ > capacity_;

@@ -16,7 +16,7 @@ namespace pawl::node {
 inline constexpr std::uint64_t kUnlimitedCache = UINT64_MAX;
 
 struct CachedValue {
-  std::weak_ptr<const store::Version> version;
+  std::weak_ptr<store::LargeValue> value;
   machine::StoreRowKey row;
   std::uint64_t size = 0;
 };

@@ -20,7 +20,7 @@ Result<> BackupReplay::add_row(std::string_view key, std::string_view value) {
   auto row = wire::decode_row(key, value);
   if (!row) return invalid();
   if (const auto* large = store::if_evictable(*row);
-      large != nullptr && values_.set_aside(large->version->value))
+      large != nullptr && values_.set_aside(large->version->value()))
     *row = store::evicted(*large);
   if (!machine_.restore(*row)) return invalid();
   return {};

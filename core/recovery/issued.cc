@@ -32,8 +32,7 @@ void Issued::add(const machine::StateMachine& group, const machine::StateMachine
   highest_token = std::max(highest_token, highest_lock_counter(group));
   highest_revision = std::max(highest_revision, group.keys().clock());
   const store::Version* marked = first.keys().find(kSuspensionSpace, kKnownSequences);
-  const std::uint64_t mark =
-      marked == nullptr || marked->value.is_cold() ? 0 : parse_mark(marked->value.view());
+  const std::uint64_t mark = marked == nullptr || marked->is_cold() ? 0 : parse_mark(marked->view());
   for (machine::SequenceList list{.prefix = {}, .limit = kListPageMax};;) {
     const auto page = std::get<machine::Listed>(group.query(machine::Query(list)).value());
     for (const machine::Sequence& it : page.sequences) {

@@ -167,8 +167,8 @@ std::uint64_t find_mark(const GroupState& first_group) {
   for (const machine::Row& row : first_group.rows) {
     const auto* it = std::get_if<machine::StoreRow>(&row);
     if (it != nullptr && it->version && it->space == kSuspensionSpace &&
-        it->version->key == kKnownSequences && !it->version->value.is_cold())
-      mark = parse_mark(it->version->value.view());
+        it->version->key() == kKnownSequences && !it->version->is_cold())
+      mark = parse_mark(it->version->view());
   }
   return mark;
 }

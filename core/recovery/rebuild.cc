@@ -21,8 +21,8 @@ Duration remaining_lock_suspension(const GroupState& first_group) {
   // Versions come in the order of their revisions, and a deletion has no lifetime.
   for (const machine::Row& row : first_group.rows) {
     const auto* it = std::get_if<machine::StoreRow>(&row);
-    if (it != nullptr && it->version && it->space == kSuspensionSpace && it->version->key == kLockGrants)
-      left = it->version->lifetime ? it->version->lifetime->expires - first_group.time : Duration{};
+    if (it != nullptr && it->version && it->space == kSuspensionSpace && it->version->key() == kLockGrants)
+      left = it->version->has_lifetime() ? it->version->expires() - first_group.time : Duration{};
   }
   return left;
 }

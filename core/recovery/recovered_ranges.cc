@@ -39,7 +39,7 @@ struct RangeRepair {
   /// Whether another group received the key later. Its state counts even if it has since deleted the key.
   bool is_superseded(std::size_t group, const store::Version& version) const {
     for (std::size_t other = 0; other < tables.size(); ++other) {
-      const ranges::Range range = editor(other).containing(version.key);
+      const ranges::Range range = editor(other).containing(std::string(version.key()));
       if (other != group && range.is_own && range.moved_at >= version.timestamp) return true;
     }
     return false;
@@ -48,7 +48,7 @@ struct RangeRepair {
   /// Whether the destination lost the move that took the key from `source`. If it did not, a key that is
   /// missing there was deleted, and the deletion may have left its history.
   bool is_move_lost(std::size_t source, const store::Version& removal) const {
-    const store::KeyRange key{removal.key, removal.key + '\0'};
+    const store::KeyRange key{std::string(removal.key()), std::string(removal.key()) + '\0'};
     const ranges::RangeTable table = editor(source).table();
     // The range has come back without the key.
     if (table.owns(key)) return false;
@@ -61,11 +61,11 @@ struct RangeRepair {
     store::Lifetime lifetime;
     if (version.expires().ns != 0)
       lifetime.expires = states[to].time + std::max(version.expires() - states[from].time, milliseconds(1));
-    store::Version copy = version;
+    store::VersionFields copy = version.fields();
     copy.moved_revision = version.revision();
     copy.timestamp = timestamp;
-    copy.lifetime = lifetime.share();
-    tables[to].add(space, std::move(copy));
+    copy.lifetime = lifetime;
+    tables[to].add(space, copy);
   }
 
   void place_key(const std::string& key, const Copies& copies) const {
@@ -73,7 +73,8 @@ struct RangeRepair {
     const auto& [source, newest] = *std::ranges::max_element(
         copies, {}, [](const auto& it) { return std::pair(it.second->timestamp, it.second->count); });
     // If the destination lost a move, the source's history still has the value.
-    const bool has_left = newest->count == 0 && newest->moved_revision != 0 && is_move_lost(source, *newest);
+    const bool has_left =
+        newest->count == 0 && newest->moved_revision() != 0 && is_move_lost(source, *newest);
     PAWL_SOMETIMES("restore.destination-has-lost-a-move", has_left);
     const store::Version* kept =
         is_superseded(source, *newest) ? nullptr : store::if_live(has_left ? newest->previous : newest.get());
@@ -86,7 +87,7 @@ struct RangeRepair {
   void copy_directory(std::size_t group) const {
     std::vector<std::string> records;
     tables[group].space(record_space).for_each({}, [&](const store::VersionPtr& it) {
-      if (it->count != 0) records.push_back(it->key);
+      if (it->count != 0) records.emplace_back(it->key());
       return true;
     });
     const std::vector<ranges::Range> directory = editor(home).table().overlapping({});
@@ -111,8 +112,9 @@ struct RangeRepair {
   void run() const {
     std::map<std::string, Copies> keys;
     for (std::size_t group = 0; group < tables.size(); ++group)
-      tables[group].space(space).for_each(
-          {}, [&](const store::VersionPtr& it) { return keys[it->key].emplace(group, it).second; });
+      tables[group].space(space).for_each({}, [&](const store::VersionPtr& it) {
+        return keys[std::string(it->key())].emplace(group, it).second;
+      });
     for (const auto& [key, copies] : keys) place_key(key, copies);
     for (std::size_t group = 0; group < tables.size(); ++group) {
       if (group != home) copy_directory(group);

@@ -54,7 +54,7 @@ void restart_history_at(std::vector<machine::Row>& rows, std::uint64_t revision)
     }
     if (const auto* head = record_in<commit::SpaceHead>(row)) spaces[head->name] = *head;
     if (const auto* it = std::get_if<machine::StoreRow>(&row); it != nullptr && it->version)
-      newest[{it->space, it->version->key}] = it->version;
+      newest[{it->space, std::string(it->version->key())}] = it->version;
   }
   std::erase_if(rows, [](const machine::Row& row) { return std::holds_alternative<machine::StoreRow>(row); });
   rows.emplace_back(store::row_of({store_head}));

@@ -25,7 +25,7 @@ std::string_view partition_key_in(const machine::Row& row) {
   const auto of_store_row = [](const machine::StoreRow& it) -> std::string_view {
     if (!it.version) return {};
     if (store::is_named_space(it.space)) return it.space;
-    return it.space.empty() || it.space == store::kStreamSpace ? it.version->key : std::string_view();
+    return it.space.empty() || it.space == store::kStreamSpace ? it.version->key() : std::string_view();
   };
   const std::string_view root = machine::root_of(
       std::visit(Overloaded{[](const machine::Sequence& it) -> std::string_view { return it.name; },

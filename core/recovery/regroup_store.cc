@@ -22,18 +22,18 @@ bool moves_whole(std::string_view space) { return store::is_named_space(space) &
 
 store::VersionPtr with_shifted_expiry(const store::VersionPtr& version, Duration shift) {
   if (version->expires().ns == 0 || shift == Duration{}) return version;
-  store::Version copy = *version;
-  copy.lifetime = store::Lifetime{version->expires() + shift, version->lifetime->session}.share();
-  return std::make_shared<const store::Version>(std::move(copy));
+  store::VersionFields copy = version->fields();
+  copy.lifetime.expires = version->expires() + shift;
+  return store::Version::make(copy);
 }
 
 /// Leaves the newest version of each key, unless that is a deletion.
 void drop_history(Versions& versions) {
   std::ranges::sort(versions, [](const store::VersionPtr& a, const store::VersionPtr& b) {
-    return std::tie(a->key, b->position) < std::tie(b->key, a->position);
+    return std::pair(a->key(), b->position) < std::pair(b->key(), a->position);
   });
   const auto older = std::ranges::unique(
-      versions, [](const store::VersionPtr& a, const store::VersionPtr& b) { return a->key == b->key; });
+      versions, [](const store::VersionPtr& a, const store::VersionPtr& b) { return a->key() == b->key(); });
   versions.erase(older.begin(), older.end());
   std::erase_if(versions, [](const store::VersionPtr& it) { return it->count == 0; });
 }
@@ -41,14 +41,14 @@ void drop_history(Versions& versions) {
 /// Versions from different groups can have the same position, which is the key of their rows.
 void make_positions_unique(Versions& versions) {
   std::ranges::sort(versions, {},
-                    [](const store::VersionPtr& it) { return std::tie(it->position, it->key); });
+                    [](const store::VersionPtr& it) { return std::pair(it->position, it->key()); });
   for (std::size_t at = 1; at < versions.size(); ++at) {
     const store::Position before = versions[at - 1]->position;
     if (versions[at]->position > before) continue;
     PAWL_SOMETIMES("regroup.versions-share-a-position");
-    store::Version copy = *versions[at];
-    copy.position.ordinal = before.ordinal + 1;
-    versions[at] = std::make_shared<const store::Version>(std::move(copy));
+    store::NewVersion copy = versions[at]->copy();
+    copy->position.ordinal = before.ordinal + 1;
+    versions[at] = std::move(copy);
   }
 }
 
@@ -150,7 +150,8 @@ class StoreMove {
 
   void place_by_name(const std::string& space, const Versions& keys) {
     for (const store::VersionPtr& it : keys) {
-      const std::string_view name = space == store::kKeyCounters ? routing_name_of_counter(it->key) : it->key;
+      const std::string_view name =
+          space == store::kKeyCounters ? routing_name_of_counter(it->key()) : it->key();
       targets_[mapping_.target_of(name)].spaces[space].push_back(it);
     }
   }
@@ -159,11 +160,11 @@ class StoreMove {
   void place_streams(const Versions& keys) {
     std::map<std::string_view, store::VersionPtr> settings;
     for (const store::VersionPtr& it : keys) {
-      if (it->key.starts_with('{')) {
-        targets_[mapping_.target_of(it->key)].spaces[store::kStreamSpace].push_back(it);
+      if (it->key().starts_with('{')) {
+        targets_[mapping_.target_of(it->key())].spaces[store::kStreamSpace].push_back(it);
         continue;
       }
-      store::VersionPtr& newest = settings[it->key];
+      store::VersionPtr& newest = settings[it->key()];
       if (!newest || newest->timestamp < it->timestamp) newest = it;
     }
     for (Target& target : targets_)
@@ -175,7 +176,7 @@ class StoreMove {
     store::KeyTable old_home;
     for (const store::VersionPtr& it : records)
       old_home.put(space + std::string(store::kRangeTableSuffix),
-                   {.key = it->key, .value = it->value, .timestamp = move_timestamp()});
+                   {.key = std::string(it->key()), .value = it->value(), .timestamp = move_timestamp()});
     const std::size_t home = mapping_.target_of(space);
     std::vector<ranges::Range> directory;
     for (const ranges::Range& old : ranges::RangeTable(old_home, space).overlapping({})) {
@@ -219,7 +220,7 @@ class StoreMove {
     }
     for (const store::VersionPtr& it : keys) {
       const auto range = std::ranges::partition_point(
-          directory, [&](const ranges::Range& each) { return !each.end.empty() && each.end <= it->key; });
+          directory, [&](const ranges::Range& each) { return !each.end.empty() && each.end <= it->key(); });
       targets_[range->owner.value_or(home)].spaces[space].push_back(it);
     }
   }

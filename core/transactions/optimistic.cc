@@ -29,7 +29,7 @@ Error too_large() {
 }
 
 std::size_t added_bytes(const machine::Transaction& addition) {
-  return encoded_size(addition) - encoded_size(machine::Transaction{});
+  return size_without_gaps(addition) - size_without_gaps(machine::Transaction{});
 }
 
 machine::Valid check_step(const Step& step) {

@@ -61,15 +61,15 @@ class Scratch {
 
   bool seed_key(const store::KeyValue& entry) {
     const store::Lifetime lifetime{context_.now + milliseconds(static_cast<std::int64_t>(entry.ttl_ms))};
-    store::Version version{.key = name_.key,
-                           .value = entry.value,
-                           .position = {entry.revision == 0 ? kScratchClock : entry.revision},
-                           .timestamp = kScratchClock,
-                           .create_revision = entry.create_revision,
-                           .count = entry.version,
-                           .lifetime = lifetime.share()};
-    return machine_.restore(machine::StoreRow{
-        .space = name_.space, .version = std::make_shared<const store::Version>(std::move(version))});
+    const store::VersionFields version{.key = name_.key,
+                                       .value = entry.value,
+                                       .position = {entry.revision == 0 ? kScratchClock : entry.revision},
+                                       .timestamp = kScratchClock,
+                                       .create_revision = entry.create_revision,
+                                       .count = entry.version,
+                                       .lifetime = lifetime};
+    return machine_.restore(
+        machine::StoreRow{.space = name_.space, .version = store::Version::make(version)});
   }
 
   bool seed_sequence(const machine::Sequence& sequence, std::uint64_t ttl_ms) {

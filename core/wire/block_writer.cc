@@ -71,7 +71,7 @@ void BlockWriter::add_between_blocks(Added added) {
         };
         count = static_cast<std::size_t>(std::ranges::partition_point(added, is_before) - added.begin());
         // A version that lends its value is stored again, and its erased row may still be found.
-        PAWL_CHECK(count > 0 || added.front().version->borrowed_size != 0);
+        PAWL_CHECK(count > 0 || added.front().version->borrowed_size() != 0);
         count = std::max<std::size_t>(count, 1);
       }
     }
@@ -126,7 +126,7 @@ std::expected<void, WireError> BlockWriter::rewrite_block(const BlockIndex& bloc
 void BlockWriter::add_to_run(const store::VersionChanges::Added& added) {
   row_.clear();
   append_version(space_, *added.version, row_);
-  if (may_pack_ && added.version->value.size() <= store::kSmallValueBytesMax &&
+  if (may_pack_ && added.version->stored_size() <= store::kSmallValueBytesMax &&
       row_.size() <= kBlockRowBytesMax)
     return add_to_run(BlockVersion{added.position, row_});
   finish_run();

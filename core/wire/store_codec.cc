@@ -1,6 +1,7 @@
 #include "core/wire/store_codec.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -52,18 +53,33 @@ auto parse_directly(const std::string& bytes, const auto& wrap)
 std::string encode(const machine::StoreOperation& operation) {
   return serialize_directly<v1::Step>(*operation.step);
 }
+/// Most of a busy log, so it is written in one pass into a string of the right size.
 std::string encode(const machine::PlainSet& set) {
   using Fields = v1::SetKeyRequest;
-  constexpr std::size_t kFramingBytes = 24;
-  std::string bytes;
-  bytes.reserve(kFramingBytes + set.space.size() + set.key.size() + set.value.size());
-  FieldWriter to(bytes);
-  to.message(v1::Step::kSetFieldNumber, [&] {
-    to.text(Fields::kSpaceFieldNumber, set.space);
-    to.text(Fields::kKeyFieldNumber, set.key);
-    to.text(Fields::kValueFieldNumber, set.value);
-    to.varint(Fields::kTtlMsFieldNumber, set.ttl_ms);
-  });
+  using Form = google::protobuf::internal::WireFormatLite;
+  using Output = google::protobuf::io::CodedOutputStream;
+  const std::array<std::pair<int, std::string_view>, 3> texts{{{Fields::kSpaceFieldNumber, set.space},
+                                                               {Fields::kKeyFieldNumber, set.key},
+                                                               {Fields::kValueFieldNumber, set.value}}};
+  const auto size_of = [](int field, std::uint64_t number) {
+    return Form::TagSize(field, Form::TYPE_UINT64) + Output::VarintSize64(number);
+  };
+  std::size_t size = set.ttl_ms == 0 ? 0 : size_of(Fields::kTtlMsFieldNumber, set.ttl_ms);
+  for (const auto& [field, text] : texts)
+    size += text.empty() ? 0 : size_of(field, text.size()) + text.size();
+  std::string bytes(size_of(v1::Step::kSetFieldNumber, size) + size, '\0');
+  auto* next = reinterpret_cast<std::uint8_t*>(bytes.data());
+  const auto begin_field = [&](int field, std::size_t length) {
+    next = Output::WriteVarint64ToArray(length,
+                                        Form::WriteTagToArray(field, Form::WIRETYPE_LENGTH_DELIMITED, next));
+  };
+  begin_field(v1::Step::kSetFieldNumber, size);
+  for (const auto& [field, text] : texts) {
+    if (text.empty()) continue;
+    begin_field(field, text.size());
+    next = Output::WriteRawToArray(text.data(), static_cast<int>(text.size()), next);
+  }
+  if (set.ttl_ms != 0) Form::WriteUInt64ToArray(Fields::kTtlMsFieldNumber, set.ttl_ms, next);
   return bytes;
 }
 std::string encode(const machine::StoreCondition& condition) {
@@ -83,7 +99,7 @@ std::string encode(const machine::StoreRow& row) {
   if (!row.version) return serialize<commit_proto::Record>(*row.record);
   constexpr std::size_t kNumbersBytes = 64;
   std::string bytes;
-  bytes.reserve(kNumbersBytes + row.space.size() + row.version->key.size() + row.version->value.size());
+  bytes.reserve(kNumbersBytes + row.space.size() + row.version->key().size() + row.version->stored_size());
   append_version_fields(row.space, *row.version, bytes);
   return bytes;
 }
@@ -92,19 +108,21 @@ void append_version_fields(std::string_view space, const store::Version& from, s
   using Row = commit_proto::VersionRow;
   FieldWriter to(bytes);
   to.text(Row::kSpaceFieldNumber, space);
-  to.text(Row::kKeyFieldNumber, from.key);
-  to.text(Row::kValueFieldNumber, from.value.view());
+  to.text(Row::kKeyFieldNumber, from.key());
+  to.text(Row::kValueFieldNumber, from.view());
   to.varint(Row::kRevisionFieldNumber, from.position.revision);
   to.varint(Row::kOrdinalFieldNumber, from.position.ordinal);
   to.varint(Row::kAgeFieldNumber,
-            std::max(from.position.revision, from.moved_revision) - from.create_revision);
+            std::max(from.position.revision, from.moved_revision()) - from.create_revision);
   to.varint(Row::kTimestampFieldNumber, from.timestamp ^ from.position.revision);
   to.varint(Row::kVersionFieldNumber, from.count);
   to.zigzag(Row::kExpiresNsFieldNumber, from.expires().ns);
   if (from.session() != nullptr)
     to.always_text(Row::kSessionFieldNumber, serialize<proto::Guard>(*from.session()));
-  to.varint(Row::kMovedRevisionFieldNumber, from.moved_revision);
-  to.varint(Row::kBorrowedSizeFieldNumber, from.borrowed_size);
+  to.varint(Row::kMovedRevisionFieldNumber, from.moved_revision());
+  to.varint(Row::kBorrowedSizeFieldNumber, from.borrowed_size());
+  to.varint(Row::kPatchOffsetFieldNumber, from.patch().offset);
+  to.text(Row::kPatchFieldNumber, from.patch().bytes.view());
 }
 
 std::expected<machine::StoreOperation, WireError> decode_store_operation(const std::string& bytes) {
@@ -156,20 +174,22 @@ std::expected<machine::StoreRow, WireError> decode_version_row(const std::string
   if (!from.ParseFromString(bytes)) return wrong("VersionRow: corrupt");
   // Only an imported key has a revision above its position.
   const std::uint64_t highest = std::max(from.revision(), from.moved_revision());
-  if (from.age() > highest) return wrong("VersionRow: corrupt");
+  if (from.age() > highest || from.key().size() > store::kVersionKeyBytesMax ||
+      (from.patch().empty() && from.patch_offset() != 0))
+    return wrong("VersionRow: corrupt");
   store::Lifetime lifetime{{from.expires_ns()}};
   if (from.has_session()) from_proto(*from.mutable_session(), lifetime.session.emplace());
-  store::Version version{.key = from.key(),
-                         .value = Bytes(from.value()),
-                         .position = {from.revision(), from.ordinal()},
-                         .timestamp = from.timestamp() ^ from.revision(),
-                         .create_revision = highest - from.age(),
-                         .count = from.version(),
-                         .lifetime = lifetime.share(),
-                         .borrowed_size = from.borrowed_size(),
-                         .moved_revision = from.moved_revision()};
-  return machine::StoreRow{.space = from.space(),
-                           .version = std::make_shared<const store::Version>(std::move(version))};
+  const store::VersionFields version{.key = from.key(),
+                                     .value = Bytes(from.value()),
+                                     .position = {from.revision(), from.ordinal()},
+                                     .timestamp = from.timestamp() ^ from.revision(),
+                                     .create_revision = highest - from.age(),
+                                     .count = from.version(),
+                                     .lifetime = std::move(lifetime),
+                                     .borrowed_size = from.borrowed_size(),
+                                     .patch = {from.patch_offset(), Bytes(from.patch())},
+                                     .moved_revision = from.moved_revision()};
+  return machine::StoreRow{.space = from.space(), .version = store::Version::make(version)};
 }
 
 }  // namespace pawl::wire

@@ -83,7 +83,7 @@ bool PolicyFeed::reload() {
   if (space.head().revision == policy_->revision) return false;
   Records records;
   space.for_each({}, [&](const store::VersionPtr& version) {
-    if (store::if_live(version.get()) != nullptr) records.emplace(version->key, version->value.view());
+    if (store::if_live(version.get()) != nullptr) records.emplace(version->key(), version->view());
     return true;
   });
   policy_ = std::make_shared<const Policy>(derive_policy(std::move(records), space.head().revision));

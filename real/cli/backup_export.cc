@@ -36,7 +36,7 @@ const Record* stored_record(const machine::Row& row) {
 /// The other keys of the streams' space belong to a partition, and begin with its {tag}.
 bool describes_a_stream(const machine::StoreRow& row) {
   return row.space == store::kStreamSpace && store::if_live(row.version.get()) != nullptr &&
-         !row.version->key.starts_with('{');
+         !row.version->key().starts_with('{');
 }
 
 /// What an export takes from the groups of a backup. It points into their rows.
@@ -59,7 +59,7 @@ class BackupSelection {
           head != nullptr && store::is_named_space(head->name) && !head->is_deleted)
         omissions_.spaces.insert(head->name);
       if (const auto* it = std::get_if<machine::StoreRow>(&row); it != nullptr && describes_a_stream(*it))
-        streams_.insert(it->version->key);
+        streams_.emplace(it->version->key());
     }
     omissions_.streams = streams_.size();
     // A cluster of one node records no calendar, so the time of the backup also comes from its timestamps.
@@ -85,14 +85,15 @@ class BackupSelection {
   }
 
   std::expected<void, Failure> write(backup::ValueSpill& spill, std::uint64_t mark, ExportOutput& output) {
-    std::ranges::sort(keys_, {}, [](const SelectedKey& it) { return std::string_view(it.version->key); });
+    std::ranges::sort(keys_, {}, [](const SelectedKey& it) { return it.version->key(); });
     std::ranges::sort(sequences_, {},
                       [](const SelectedSequence& it) { return std::string_view(it.sequence->name); });
-    for (const auto& [version, holder, ttl_ms] : keys_) {
-      const std::optional<Bytes> value = holder->value.is_cold() ? spill.load(holder->value) : holder->value;
+    for (const auto& [version, holder, patches, ttl_ms] : keys_) {
+      const std::optional<Bytes> value = holder->is_cold() ? spill.load(holder->value()) : holder->value();
       if (!value) return std::unexpected(spill.failure().value_or(Failure{kExitDisk, "cannot load a value"}));
       const machine::Guard* session = version->session();
-      output.add(ExportedKey{command_.space, version->key, store::start_of(*value, version->size()), ttl_ms,
+      output.add(ExportedKey{command_.space, std::string(version->key()),
+                             store::borrow_from(*value, version->size(), patches), ttl_ms,
                              session != nullptr ? session->lock : ""});
     }
     for (const auto& [it, ttl_ms] : sequences_) output.add(*it, mark, ttl_ms);
@@ -106,6 +107,8 @@ class BackupSelection {
     const store::Version* version;
     /// Itself, or the later version from which it borrows its value.
     const store::Version* holder;
+    /// As store::borrow_from() takes them.
+    std::vector<store::Patch> patches;
     std::uint64_t ttl_ms = 0;
   };
   struct SelectedSequence {
@@ -126,22 +129,30 @@ class BackupSelection {
     std::vector<const store::Version*> versions;
     for (const machine::Row& row : state.rows) {
       const auto* it = std::get_if<machine::StoreRow>(&row);
-      if (it != nullptr && it->version && it->space == space && it->version->key.starts_with(command_.prefix))
+      if (it != nullptr && it->version && it->space == space &&
+          it->version->key().starts_with(command_.prefix))
         versions.push_back(it->version.get());
     }
     // The newest version of each key comes first.
     std::ranges::sort(versions, [](const store::Version* a, const store::Version* b) {
-      return std::tie(a->key, b->position) < std::tie(b->key, a->position);
+      return std::pair(a->key(), b->position) < std::pair(b->key(), a->position);
     });
     std::vector<SelectedKey> live;
     const store::Version* holder = nullptr;
+    std::vector<store::Patch> patches;
     const store::Version* found = nullptr;
     for (const store::Version* version : versions) {
-      if (found != nullptr && found->key == version->key) continue;
-      if (version->borrowed_size == 0) holder = version;
+      if (found != nullptr && found->key() == version->key()) continue;
+      if (version->borrowed_size() == 0) {
+        holder = version;
+        patches.clear();
+      } else if (!version->patch().bytes.empty()) {
+        patches.push_back(version->patch());
+      }
       if (as_of != 0 && version->timestamp > as_of) continue;
       found = version;
-      if (store::if_live(version) != nullptr) live.push_back({version, holder});
+      if (store::if_live(version) != nullptr)
+        live.push_back({version, holder, {patches.rbegin(), patches.rend()}});
     }
     return live;
   }
@@ -155,8 +166,8 @@ class BackupSelection {
       const auto* sequence = std::get_if<machine::Sequence>(&row);
       if (sequence == nullptr || !sequence->name.starts_with(command_.prefix)) continue;
       const auto expiry = std::ranges::lower_bound(expiries, sequence->name, {}, &store::Version::key);
-      const bool expires = expiry != expiries.end() && (*expiry)->key == sequence->name &&
-                           (*expiry)->value.view() == std::to_string(sequence->incarnation);
+      const bool expires = expiry != expiries.end() && (*expiry)->key() == sequence->name &&
+                           (*expiry)->view() == std::to_string(sequence->incarnation);
       sequences_.push_back({sequence, expires ? ttl_at(**expiry, state.time) : 0});
     }
   }

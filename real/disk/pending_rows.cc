@@ -39,7 +39,7 @@ void PendingRows::add(const store::VersionChanges& versions) {
   versions_.try_emplace(versions.space, versions.space).first->second.append(versions);
   version_changes_ += versions.added.size() + versions.removed.size();
   for (const auto& [position, version] : versions.added)
-    version_bytes_ += kNumbersBytes + versions.space.size() + version->key.size() + version->value.size();
+    version_bytes_ += kNumbersBytes + versions.space.size() + version->key().size() + version->stored_size();
 }
 
 const std::map<std::string, store::VersionChanges>& PendingRows::versions() {

@@ -45,11 +45,10 @@ std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const
 
 std::expected<void, Failure> load_if_cold(machine::Row& row, const Store::LoadValue& load) {
   auto* stored = std::get_if<machine::StoreRow>(&row);
-  if (stored == nullptr || !stored->version || !stored->version->value.is_cold()) return {};
-  auto value = load(stored->version->value);
+  if (stored == nullptr || !stored->version || !stored->version->is_cold()) return {};
+  auto value = load(stored->version->value());
   if (!value) return std::unexpected(value.error());
-  stored->version = std::make_shared<const store::Version>(*stored->version);
-  stored->version->value = *std::move(value);
+  stored->version = store::with_loaded_value(*stored->version, *std::move(value));
   return {};
 }
 

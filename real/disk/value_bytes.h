@@ -12,7 +12,7 @@ namespace pawl::real {
 /// 0 unless the row is a version of a key.
 inline std::uint64_t value_bytes(const machine::Row& row) {
   const auto* stored = std::get_if<machine::StoreRow>(&row);
-  return stored != nullptr && stored->version ? stored->version->value.size() : 0;
+  return stored != nullptr && stored->version ? stored->version->stored_size() : 0;
 }
 
 }  // namespace pawl::real

@@ -34,7 +34,7 @@ std::expected<node::ValuesRead, Failure> load_values(const Backend& backend, con
     const auto* stored = row ? std::get_if<machine::StoreRow>(&*row) : nullptr;
     if (stored == nullptr || !store::holds_value(*stored, cold))
       return std::unexpected(row_keys::damaged("a stored value does not match its digest"));
-    read.values.push_back(stored->version->value);
+    read.values.push_back(stored->version->value());
   }
   return read;
 }

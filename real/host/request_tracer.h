@@ -22,6 +22,8 @@ class RequestTracer {
   /// The node takes it up.
   void admit(std::size_t slot, Instant now);
   void end(std::size_t slot, const machine::Outcome& outcome, Instant now);
+  /// No request is pending.
+  void free_memory() { std::vector<Trace>().swap(traces_); }
 
  private:
   struct Trace {

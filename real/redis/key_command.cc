@@ -396,12 +396,12 @@ Plan read_key_command(const CommandFacts& facts, Words words, const KeySettings&
 }
 
 void add_key_error(std::string& out, const Error& error, std::string_view error_for_sequence) {
-  // The state machine's codes are coarser than the errors that Redis clients tell apart.
-  if (error.code == ErrorCode::WrongType || error.code == ErrorCode::Exhausted) {
-    for (const char* text : {"value is not an integer or out of range", "value is not a valid float",
-                             "increment or decrement would overflow"})
-      if (error.detail.contains(text)) return add_error(out, std::string("ERR ") + text);
-    if (error.detail.contains("the value would exceed")) return add_error(out, kValueTooLong);
+  switch (error.reason) {
+    case ErrorReason::NotAnInteger: return add_error(out, "ERR value is not an integer or out of range");
+    case ErrorReason::NotADecimal: return add_error(out, "ERR value is not a valid float");
+    case ErrorReason::Overflow: return add_error(out, "ERR increment or decrement would overflow");
+    case ErrorReason::ValueTooLong: return add_error(out, kValueTooLong);
+    default: break;
   }
   if (error.code == ErrorCode::WrongType && !error_for_sequence.empty())
     return add_error(out, error_for_sequence);

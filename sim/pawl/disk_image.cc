@@ -192,7 +192,7 @@ void DiskImage::Rows::apply(const machine::RowChange& change) {
     apply(*stored, change.row, store);
     // The node will evict the value from its own version.
     if (const auto* large = change.row ? pawl::store::if_evictable(*change.row) : nullptr)
-      store.at(*stored).version = std::make_shared<const pawl::store::Version>(*large->version);
+      store.at(*stored).version = large->version->copy();
   } else if (const auto* request = std::get_if<machine::RequestRowKey>(&change.key)) {
     forget_numbers(request->order);
     apply(request->order, change.row, requests);
@@ -259,7 +259,7 @@ node::ValuesRead DiskImage::load(const node::ReadValues& wanted) const {
         row != rows_.store.end() && !deleted.contains(row->first) && store::holds_value(row->second, cold);
     PAWL_CHECK(is_value_on_disk);
     PAWL_CHECK(!rows_.version_bytes || rows_.version_bytes->has_own_row(row->first));
-    read.values.push_back(row->second.version->value);
+    read.values.push_back(row->second.version->value());
   }
   return read;
 }

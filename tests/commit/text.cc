@@ -141,7 +141,7 @@ std::string text_of(const machine::StateMachine& state) {
   std::string text;
   for (const char* space : {"", "ranged:r"})
     state.keys().space(space).for_each_live({}, [&](const store::VersionPtr& it) {
-      text += fmt::format(" {}={}", it->key, it->value.view());
+      text += fmt::format(" {}={}", it->key(), it->view());
       return true;
     });
   const Ledger& ledger = state.ledger();

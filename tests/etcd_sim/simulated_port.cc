@@ -27,7 +27,8 @@ void SimulatedLoop::run_until(const std::function<bool()>& is_done) {
     std::erase_if(requests_, [&](const auto& request) {
       const std::optional<machine::Outcome>& outcome = me_.outcome_of(request.first);
       if (outcome && !*outcome && lacks_resources(outcome->error().code)) last_refusal_ = me_.now();
-      if (outcome) request.second({*outcome, kNobody, {}, me_.run().options.groups});
+      const node::Options& options = me_.run().options;
+      if (outcome) request.second({*outcome, kNobody, {}, options.groups, false, options.raft.members.level});
       return outcome.has_value();
     });
     while (!work_.empty() && work_.begin()->first <= monotonic()) work_.extract(work_.begin()).mapped()();

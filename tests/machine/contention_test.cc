@@ -72,7 +72,7 @@ class Contention : public testing::Test {
   }
   std::string value_of(const std::string& key) const {
     const store::Version* version = story.machine.keys().find("", key);
-    return version == nullptr ? "missing" : std::string(version->value.view());
+    return version == nullptr ? "missing" : std::string(version->view());
   }
   std::uint64_t visits_of(const store::ScanKeysRequest& read, store::ScanKeysReply& page) const {
     const std::uint64_t before = story.machine.keys().work().done();
@@ -312,9 +312,8 @@ TEST_F(Contention, ScansAndCountsSkipWhatTheyDoNotReturn) {
 TEST(Expiry, PassesABoundedNumberOfHeldKeys) {
   store::Lifetimes lifetimes;
   for (std::int64_t i = 1; i <= 10'000; ++i) {
-    const store::Version version{.key = i == 9999 ? "free" : std::to_string(i),
-                                 .lifetime = store::Lifetime{ClusterTime{i}}.share()};
-    lifetimes.update("", &version, nullptr);
+    const auto version = store::Version::make(i == 9999 ? "free" : std::to_string(i), "", {ClusterTime{i}});
+    lifetimes.update("", version.get(), nullptr);
   }
   std::size_t looks = 0;
   const auto is_held = [&](const store::KeyName& it) {
@@ -331,9 +330,8 @@ TEST(Expiry, PassesABoundedNumberOfHeldKeys) {
 TEST(Expiry, LeavesNoGapInAStreamBehindHeldKeys) {
   store::Lifetimes lifetimes;
   const auto add = [&](const std::string& space, std::int64_t time) {
-    const store::Version version{.key = std::to_string(time),
-                                 .lifetime = store::Lifetime{ClusterTime{time}}.share()};
-    lifetimes.update(space, &version, nullptr);
+    lifetimes.update(space, store::Version::make(std::to_string(time), "", {ClusterTime{time}}).get(),
+                     nullptr);
   };
   for (std::int64_t time = 1; time <= 1000; ++time) add("held", time);
   add("free", 1001);

@@ -88,8 +88,7 @@ TEST(StoreLimits, LargeVersionsAreFreedBeforeTheNextCheckpoint) {
   StoreStory story;
   story.retention.history_bytes = 0;
   story.reply(SetKeyRequest{"", "k", filled(20'000)});
-  std::weak_ptr<const Version> first;
-  story.machine.keys().space("").for_each({}, [&](const VersionPtr& it) { return !(first = it).expired(); });
+  const std::weak_ptr<LargeValue> first = story.machine.keys().find("", "k")->large_value();
   EXPECT_FALSE(first.expired());
   story.reply(AppendKeyRequest{"", "k", filled(1)});
   EXPECT_TRUE(first.expired());

@@ -81,7 +81,7 @@ class Story {
     std::vector<Outcome> outcomes;
     index = index.next();
     const Request request{std::move(key), std::move(operation), std::move(guard)};
-    machine.apply({index, now, wall, retention, edition}, {request}, outcomes);
+    machine.apply({index, now, wall, retention, edition, false, rules}, {request}, outcomes);
     return outcomes.at(0);
   }
 
@@ -110,6 +110,7 @@ class Story {
   /// As entries say them.
   Retention retention;
   Edition edition = Edition::Current;
+  Rules rules;
 };
 
 }  // namespace pawl::machine

@@ -1,29 +1,12 @@
-// GET commands that share a request. This program counts its allocations.
+// GET commands that share a request, and the allocations of GET and SET.
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <atomic>
-#include <cstdlib>
-#include <new>
 
+#include "tests/counted_heap.h"
 #include "tests/real/conversation.h"
-
-namespace {
-std::atomic<std::size_t> allocations = 0;
-}
-
-// NOLINTBEGIN(cppcoreguidelines-no-malloc)
-void* operator new(std::size_t size) {
-  ++allocations;
-  if (void* memory = std::malloc(size)) return memory;
-  throw std::bad_alloc();
-}
-void* operator new(std::size_t size, const std::nothrow_t& /*tag*/) noexcept { return std::malloc(size); }
-void operator delete(void* memory) noexcept { std::free(memory); }
-void operator delete(void* memory, std::size_t /*size*/) noexcept { std::free(memory); }
-// NOLINTEND(cppcoreguidelines-no-malloc)
 
 namespace pawl::real::resp {
 namespace {
@@ -101,11 +84,24 @@ TEST(GetBatches, ASingleReadAllocatesNothing) {
     reads += fmt::format("GET a-rather-long-key-{}\r\n", n);
   }
   const std::string expected = conversation.talk(reads);
-  const std::size_t before = allocations;
+  const std::size_t before = counted_heap::allocations();
   EXPECT_EQ(conversation.talk(reads), expected);
   // What is left belongs to the batches and to growing buffers.
-  EXPECT_LT(allocations - before, kReads / 8);
+  EXPECT_LT(counted_heap::allocations() - before, kReads / 8);
   EXPECT_EQ(expected.size(), kReads * 108);
+}
+
+TEST(PlainSet, ThePortAllocatesOnlyTheRequest) {
+  constexpr std::size_t kWrites = 512;
+  Conversation conversation(1);
+  std::string writes;
+  for (std::size_t n = 0; n < kWrites; ++n) writes += fmt::format("SET key:{:012} xxx\r\n", n);
+  conversation.talk(writes);
+  const std::size_t before = counted_heap::allocations();
+  conversation.send(writes);
+  // The step, its key and its value, and the name that routes it.
+  EXPECT_LT(counted_heap::allocations() - before, 4 * kWrites + kWrites / 8);
+  EXPECT_EQ(conversation.talk("").size(), kWrites * std::string("+OK\r\n").size());
 }
 
 }  // namespace

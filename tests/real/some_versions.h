@@ -23,8 +23,7 @@ inline node::RowsWrite version_write(const std::vector<std::uint64_t>& added,
   for (const std::uint64_t revision : removed) versions.remove({revision, 0});
   for (const std::uint64_t revision : added) {
     const store::Position position{revision, 0};
-    versions.add({position, std::make_shared<const store::Version>(
-                                store::Version{"key", pawl::Bytes("value"), position, revision, 1, 1})});
+    versions.add({position, store::Version::make({"key", pawl::Bytes("value"), position, revision, 1, 1})});
   }
   node::RowsWrite rows{.changes = {}, .applied = LogIndex{1}, .applied_time = {}, .may_pack = true};
   rows.changes.add(std::move(versions));

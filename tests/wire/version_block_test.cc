@@ -23,8 +23,8 @@ using StoredBytes = std::map<std::string, std::string>;
 class Checkpoint final : public RowBatch {
  public:
   void add(Position position, std::size_t value_bytes = 3) {
-    const auto version = std::make_shared<const store::Version>(
-        store::Version{"k", Bytes(std::string(value_bytes, 'v')), position, position.revision, 1, 1});
+    const store::VersionPtr version =
+        store::Version::make({"k", Bytes(std::string(value_bytes, 'v')), position, position.revision, 1, 1});
     changes_.add({position, version});
     expected[encode_version_key("s", position)] = encode_row(machine::StoreRow{"s", version});
   }

@@ -91,6 +91,7 @@ bool is_in_memory_lock(const auto& any) {
 }
 
 FeatureLevel level_of_transaction(const machine::Transaction& transaction) {
+  if (machine::fits_only_without_gaps(transaction)) return kUndoLevel;
   FeatureLevel level = kBaseLevel;
   for (const machine::Condition& condition : transaction.conditions)
     if (std::holds_alternative<machine::StoreCondition>(condition)) level = kStoreLevel;
@@ -177,6 +178,7 @@ std::optional<GroupId> group_of(const machine::Query& query, std::uint64_t group
 }
 
 FeatureLevel required_level(const machine::Request& request) {
+  if (request.key && machine::is_port_key(*request.key)) return kUndoLevel;
   if (const auto* prepare = request_as<Prepare>(request); prepare != nullptr && prepare->part)
     return std::max(kStoreLevel, level_of_transaction(*prepare->part));
   if (const auto* read = request_as<LoggedRead>(request);

@@ -75,9 +75,32 @@ bool Participant::may_drain_long() const {
   return next != ledger_.queue().end() && has_ranges(*next->second->request);
 }
 
+bool Participant::is_busy() const {
+  return ledger_.is_isolated() && (ledger_.has_backlog() || !has_work_to_spare());
+}
+
+bool Participant::can_run_at_once(const machine::PlainSet& set) const {
+  return !set.idempotency_key && !store::is_ranged(set.space) && !ledger_.has_holds() &&
+         ledger_.queue().empty() && !is_busy();
+}
+
+Outcome Participant::run(const machine::PlainSet& set) {
+  PAWL_SOMETIMES("machine.plain-write-is-not-unpacked");
+  const store::Work& work = machine_.keys_->work();
+  const std::uint64_t before = work.done();
+  Outcome outcome = machine_.apply_one(context_, set);
+  finish_request(before);
+  return outcome;
+}
+
+void Participant::finish_request(std::uint64_t work_before) {
+  machine_.clean_up(context_);
+  progress_.work_done +=
+      machine_.keys_->work().done() - work_before + machine_.orphans_.size() * kVisitsPerWrite;
+}
+
 Outcome Participant::admit(const machine::Request& request) {
-  const bool is_busy = ledger_.is_isolated() && (ledger_.has_backlog() || !has_work_to_spare());
-  if (!ledger_.has_holds() && ledger_.queue().empty() && !is_busy) return run(request);
+  if (!ledger_.has_holds() && ledger_.queue().empty() && !is_busy()) return run(request);
   // A renewal must not succeed ahead of the release that ends its lease.
   if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
       renew != nullptr && ledger_.is_isolated() && !ledger_.is_release_queued(renew->name))
@@ -94,7 +117,7 @@ Outcome Participant::admit(const machine::Request& request) {
   if (is_blocked && is_historical_read(request))
     is_blocked = ledger_.is_isolated() ? machine_.hold_before(*request_as<LoggedRead>(request)->query) != 0
                                        : ledger_.conflicts(spans, Ledger::Against::Writes);
-  if (!is_blocked && !(is_busy && is_costly(request))) return run(request);
+  if (!is_blocked && !(is_busy() && is_costly(request))) return run(request);
   const auto* prepare = request_as<Prepare>(request);
   if (is_blocked && prepare != nullptr && !prepare->wait) return reply({Vote{.busy = true}});
   if (ledger_.is_queue_full())
@@ -155,8 +178,7 @@ Outcome Participant::run(const machine::Request& request) {
                : std::visit([&](const auto& it) { return execute(it); }, message->request->value);
   };
   Outcome outcome = execute_request();
-  machine_.clean_up(context_);
-  progress_.work_done += work.done() - before + machine_.orphans_.size() * kVisitsPerWrite;
+  finish_request(before);
   progress_.value_bytes += returned_bytes(outcome);
   return outcome;
 }
@@ -260,6 +282,7 @@ Outcome Participant::execute(const Prepare& prepare) {
     hold.prepare = prepare;
     hold.is_isolated = ledger_.is_isolated();
   }
+  if (context_.rules.level >= kUndoLevel) hold.level = context_.rules.level;
   Vote vote = vote_on(hold);
   if (machine_.keys_->work().is_exhausted()) return std::unexpected(store::too_much_work());
   PAWL_FAULT_POINT("commit.part-is-prepared", prepare.replaces == 0);
@@ -304,6 +327,9 @@ Trial Participant::run_part(const Hold& hold, machine::Branch branch, std::uint6
   as_prepared.now = {hold.now_ns};
   as_prepared.wall = {hold.wall_ns};
   as_prepared.wall_lead = {hold.wall_lead_ns};
+  // A new leader may not know yet that the level has risen.
+  if (timestamp != store::kPendingTimestamp)
+    as_prepared.rules.level = std::max(context_.rules.level, hold.level);
   machine::StateMachine::PartRun part{.timestamp = timestamp,
                                       .is_trial = timestamp == store::kPendingTimestamp,
                                       .number_floor = hold.number_floor};

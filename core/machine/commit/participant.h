@@ -38,6 +38,9 @@ class Participant {
   void begin_entry();
   /// The request's outcome, or Queued.
   machine::Outcome admit(const machine::Request& request);
+  /// Whether admit() would run the write without a look at anything else. Then run() may take it as it is.
+  bool can_run_at_once(const machine::PlainSet& set) const;
+  machine::Outcome run(const machine::PlainSet& set);
   /// After a request or begin_entry() has released something, and what was due has expired.
   void after_release();
   /// At the end of the entry: looks at one more queued request, and runs it if released holds no longer block
@@ -50,10 +53,12 @@ class Participant {
 
  private:
   machine::Outcome run(const machine::Request& request);
+  void finish_request(std::uint64_t work_before);
   machine::Outcome enqueue(const machine::Request& request);
   /// Whether a hold is in the way of the request, which has these spans.
   bool meets_a_hold(const machine::Request& request, const Spans& spans) const;
   bool has_work_to_spare() const;
+  bool is_busy() const;
   /// Whether the request must wait for an entry that has work to spare.
   bool is_costly(const machine::Request& request) const;
   void refuse_queued(std::uint64_t ticket, machine::Outcome outcome);

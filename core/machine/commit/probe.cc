@@ -34,7 +34,7 @@ bool is_doomed_compare(const store::KeyTable& keys, const store::KeyCompare& com
            space.has_change_after(store::range_of(compare), number, keys.work());
   const store::Version* newest = space.newest(compare.key);
   // A key that has moved away keeps its revision in another group.
-  if (newest == nullptr || newest->moved_revision != 0) return false;
+  if (newest == nullptr || newest->moved_revision() != 0) return false;
   if (compare.target == store::Target::UnchangedSince) return newest->timestamp > number;
   const bool is_equality =
       compare.relation == store::Relation::Equal || compare.relation == store::Relation{};

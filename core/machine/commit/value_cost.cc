@@ -45,7 +45,7 @@ class CostEstimator {
   /// An earlier step may have written the key.
   std::uint64_t size_of(const auto& request) const {
     const store::Version* version = keys_.find(request.space, request.key);
-    return std::max<std::uint64_t>(version == nullptr ? 0 : version->value.size(), largest_written_);
+    return std::max<std::uint64_t>(version == nullptr ? 0 : version->stored_size(), largest_written_);
   }
 
   void add_use(const auto& request, bool returns, bool rewrites) {

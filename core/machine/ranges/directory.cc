@@ -10,7 +10,7 @@ namespace {
 void measure_range(const Space& space, RangeInfo& range) {
   space.for_each_live({range.start, range.end}, [&](const VersionPtr& it) {
     ++range.keys;
-    range.bytes += it->key.size() + it->value.size();
+    range.bytes += it->key().size() + it->stored_size();
     return true;
   });
 }
@@ -20,9 +20,9 @@ std::string middle_key(const Space& space, const RangeInfo& range) {
   std::uint64_t before = 0;
   space.for_each_live({range.start, range.end}, [&](const VersionPtr& it) {
     if (before != 0) middle = it.get();
-    return 2 * std::exchange(before, before + it->key.size() + it->value.size()) < range.bytes;
+    return 2 * std::exchange(before, before + it->key().size() + it->stored_size()) < range.bytes;
   });
-  return middle == nullptr ? "" : middle->key;
+  return middle == nullptr ? "" : std::string(middle->key());
 }
 
 RangeChangeReply count_ranges(const ranges::RangeEditor& editor) {

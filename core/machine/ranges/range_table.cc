@@ -32,13 +32,13 @@ Bytes encode_record(const Range& range) {
 
 Range decode_record(const store::Version& version) {
   RecordWords words{};
-  const std::string_view bytes = version.value.size() == sizeof words ? version.value.view() : "";
+  const std::string_view bytes = version.stored_size() == sizeof words ? version.view() : "";
   for (std::size_t at = 0; at < bytes.size(); ++at)
     words[at / 8] |= std::uint64_t{static_cast<unsigned char>(bytes[at])} << (at % 8 * 8);
   const auto group = [](std::uint64_t word) {
     return word == 0 ? std::nullopt : std::optional(static_cast<std::uint32_t>(word - 1));
   };
-  return {.end = version.key.substr(1),
+  return {.end = std::string(version.key().substr(1)),
           .owner = group(words[0]),
           .moving_to = group(words[1]),
           .moved_at = words[2],

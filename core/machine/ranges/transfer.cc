@@ -33,7 +33,7 @@ void remove_moved_keys(const RangeEditor& editor, const commit::RangeTransfer& t
   std::vector<std::string> names;
   editor.keys.space(transfer.space)
       .for_each_live({transfer.start, transfer.end}, [&](const store::VersionPtr& it) {
-        names.push_back(it->key);
+        names.emplace_back(it->key());
         return true;
       });
   for (std::string& name : names)
@@ -52,7 +52,7 @@ void add_moved_key(const RangeEditor& editor, const commit::MovedKey& key, Clust
                                  .timestamp = editor.timestamp,
                                  .create_revision = std::min(key.create_revision, editor.timestamp),
                                  .count = key.version,
-                                 .lifetime = lifetime.share(),
+                                 .lifetime = lifetime,
                                  .moved_revision = key.revision});
 }
 

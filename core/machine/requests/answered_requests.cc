@@ -7,11 +7,15 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/base/utc_text.h"
 #include "core/machine/refuse.h"
 
 namespace pawl::machine {
 namespace {
+
+/// A port retries for seven seconds. Its clock may be behind the others by the rest of this time.
+const tunable::Limit kPortKeyMs({"limit.port-key-ms", 120'000, 100, 2000});
 
 /// Whether `time` lies more than `ahead_max` after `wall`. Both may stand at the limits of int64.
 bool is_too_far_ahead(WallTime time, WallTime wall, Duration ahead_max) {
@@ -53,6 +57,10 @@ std::string expired_key_text(WallTime key_time, WallTime all_expired_to, const A
 
 }  // namespace
 
+Duration port_key_time(const Retention& retention) {
+  return std::min(retention.time, milliseconds(static_cast<std::int64_t>(kPortKeyMs.value())));
+}
+
 AnsweredRequests::AnsweredRequests(const MachineHead& head, RequestTable requests)
     : requests_(std::move(requests)) {
   PAWL_CHECK(!head.remembered || *head.remembered == requests_.count());
@@ -89,9 +97,9 @@ bool AnsweredRequests::restore(const RememberedRequest& row) {
 }
 
 const RequestTable::Record* AnsweredRequests::find(const Asked& asked) const {
-  const RequestTable::Record* record = requests_.find(asked.key, root_in(asked.fingerprint));
+  const RequestTable::Record* record = requests_.find(asked.key, asked.root());
   if (record != nullptr || !asked.regrouped_key) return record;
-  record = requests_.find(*asked.regrouped_key, root_in(asked.fingerprint));
+  record = requests_.find(*asked.regrouped_key, asked.root());
   // Any other record there is not from a change of the group count, and earlier releases ignore it.
   const bool is_same = record != nullptr && is_same_request(record->fingerprint, asked.fingerprint);
   PAWL_SOMETIMES("regroup.retry-in-a-ranged-space-is-recognised", is_same);
@@ -112,7 +120,7 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
                   "the idempotency key was used for a different request: use a new key for each new request");
   }
   if (const std::optional<WallTime> time = time_of(asked.key)) {
-    if (*time <= expired_to(root_in(asked.fingerprint))) {
+    if (*time <= expired_to(asked.root())) {
       PAWL_SOMETIMES("machine.key-is-expired");
       return refuse(ErrorCode::KeyExpired, expired_key_text(*time, keys_expired_to_, context));
     }
@@ -139,10 +147,13 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
 }
 
 std::optional<Outcome> AnsweredRequests::former_answer(const Request& request) const {
-  if (!had_another_key(request)) return std::nullopt;
-  const Asked asked = asked_by(request, Edition::Second);
-  const RequestTable::Record* record = requests_.find(asked.key, root_in(asked.fingerprint));
-  const bool is_same = record != nullptr && is_same_request(record->fingerprint, asked.fingerprint);
+  if (!had_another_key(request) || request.key->starts_with(kPortKeyMark)) return std::nullopt;
+  // A fingerprint reads the whole request, so it is taken only for a key that is on record.
+  const RequestTable::Record* record =
+      requests_.find(request_key(sequence_name(request.operation), *request.key),
+                     number_of_root(counted_name(request.operation)));
+  const bool is_same = record != nullptr &&
+                       is_same_request(record->fingerprint, asked_by(request, Edition::Second).fingerprint);
   return is_same ? std::optional(requests_.answer_of(*record)) : std::nullopt;
 }
 
@@ -154,7 +165,7 @@ bool AnsweredRequests::is_settled(const Request& request) const {
   if (!request.key) return false;
   const Asked asked = asked_by(request, Edition::Current);
   const std::optional<WallTime> time = time_of(asked.key);
-  return (time && *time <= expired_to(root_in(asked.fingerprint))) || remembers(request);
+  return (time && *time <= expired_to(asked.root())) || remembers(request);
 }
 
 std::optional<ClusterTime> AnsweredRequests::oldest_free_form() const {
@@ -258,7 +269,20 @@ bool AnsweredRequests::is_due(const RequestTable::Record* record, const ApplyCon
   return record != nullptr && context.now - record->at > context.retention.time;
 }
 
+/// The key's own time must have passed too, or forgetting it would expire the new keys of correct clocks.
+bool AnsweredRequests::is_port_key_due(const ApplyContext& context) const {
+  const RequestTable::Record* first = requests_.first_timed(kPortRoot);
+  if (first == nullptr) return false;
+  const Duration kept = port_key_time(context.retention);
+  return context.now - first->at > kept &&
+         is_too_far_ahead(context.voters_clock(), requests_.first_time(kPortRoot), nanoseconds(kept.ns / 2));
+}
+
 void AnsweredRequests::forget_due(const ApplyContext& context, std::uint64_t count_max) {
+  for (std::uint64_t left = count_max; left > 0 && is_port_key_due(context); --left) {
+    kPortKeyMs.note_use(kPortKeyMs.value());
+    forget_first_timed(kPortRoot);
+  }
   const auto first_timed = [&] { return requests_.first_timed_until(latest_to_forget(context)); };
   const auto is_time_due = [&] { return is_due(first_timed(), context); };
   const auto is_free_form_due = [&] { return is_due(requests_.first_free_form(), context); };

@@ -11,6 +11,8 @@
 //              there is none the next one is refused. But who took all the room does not keep others from it:
 //              roots that have less than an equal share get that beside, up to twice the room in all, and
 //              whatever the others have each gets a 1,024th.
+//
+// The keys that ports make are timed keys with a root of their own, and are forgotten much sooner.
 
 #include <cstdint>
 #include <map>
@@ -86,6 +88,7 @@ class AnsweredRequests {
  private:
   const RequestTable::Record* find(const Asked& asked) const;
   static bool is_due(const RequestTable::Record* record, const ApplyContext& context);
+  bool is_port_key_due(const ApplyContext& context) const;
   bool is_spared(std::uint64_t root, const ApplyContext& context) const;
   bool has_room(const ApplyContext& context, const Asked& asked) const;
   bool has_share_left(std::uint64_t root, std::uint64_t room) const;

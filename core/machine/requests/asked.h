@@ -20,6 +20,8 @@ struct Asked {
   /// A write to a ranged space is on record under the space in a cluster of one group, and under
   /// record_root() otherwise. This is the other one, for a record from before the group count changed.
   std::optional<RequestKey> regrouped_key{};
+
+  std::uint64_t root() const { return counted_root(key, fingerprint); }
 };
 
 /// With several groups, the partition key of the idempotency record: that of the first name. A retry must

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::string_view kForm = "tttttttt-tttt-7xxx-vxxx-xxxxxxxxxxxx";
 constexpr std::uint64_t kNsPerMs = 1'000'000;
+/// They turn version 7 into 8, and back.
+constexpr std::uint64_t kPortVersionBits = 0xfU << 12U;
 
 /// Four characters as one number, the first one lowest. Compilers make one load of it, but not of a loop.
 std::uint32_t four_at(const char* text) {
@@ -88,9 +90,17 @@ FreeFormKey free_form_key(std::string_view text, std::uint64_t scope) {
 
 std::uint64_t scope_of(std::string_view root) { return Hasher{}.add(root).finish().low; }
 
+bool is_port_key(std::string_view text) {
+  return text.starts_with(kPortKeyMark) && timed_key(text.substr(1), 0).has_value();
+}
+
 RequestKey request_key(std::string_view root, std::string_view text) {
   const std::uint64_t scope = scope_of(root);
-  if (const auto timed = timed_key(text, scope)) return *timed;
+  const bool is_marked = text.starts_with(kPortKeyMark);
+  if (auto timed = timed_key(text.substr(is_marked ? 1 : 0), scope)) {
+    if (is_marked) timed->high ^= kPortVersionBits;
+    return *timed;
+  }
   return free_form_key(text, scope);
 }
 
@@ -113,7 +123,8 @@ std::optional<WallTime> time_of(const RequestKey& key) {
 
 bool is_possible(const RequestKey& key) {
   const auto* timed = std::get_if<TimedKey>(&key);
-  return timed == nullptr || has_form(timed->high, timed->low);
+  return timed == nullptr ||
+         has_form(timed->high ^ (timed->is_from_port() ? kPortVersionBits : 0), timed->low);
 }
 
 }  // namespace pawl::machine

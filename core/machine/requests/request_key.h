@@ -15,7 +15,7 @@
 
 namespace pawl::machine {
 
-/// A UUIDv7 (RFC 9562 5.7). Keys are in the order of their times.
+/// A UUIDv7 (RFC 9562 5.7). Keys are in the order of their times. A port's key has the version 8.
 struct TimedKey {
   std::uint64_t high = 0;
   std::uint64_t low = 0;
@@ -26,7 +26,13 @@ struct TimedKey {
   /// The first 48 bits are milliseconds since 1970. Times beyond WallTime (after the year 2262) give its
   /// largest value.
   WallTime time() const;
+  bool is_from_port() const { return (high >> 12U & 0xfU) == 8; }
 };
+
+/// From feature level 5 on, a port that retries a write by itself puts this before a UUIDv7. Such a key is
+/// remembered only for a short time. No other valid key has a control character.
+inline constexpr char kPortKeyMark = '\x01';
+bool is_port_key(std::string_view text);
 
 /// A hash of its text and its root.
 struct FreeFormKey {
@@ -64,6 +70,13 @@ constexpr std::uint64_t with_root(std::uint64_t fingerprint, std::uint64_t root)
   return fingerprint << kRootBits >> kRootBits | root << (64 - kRootBits);
 }
 constexpr std::uint64_t root_in(std::uint64_t fingerprint) { return fingerprint >> (64 - kRootBits); }
+/// All ports' keys count under this root, so they expire without the clients' keys.
+inline constexpr std::uint64_t kPortRoot = kRoots;
+/// The root whose room a record takes, and whose expiry applies to its key.
+inline std::uint64_t counted_root(const RequestKey& key, std::uint64_t fingerprint) {
+  const auto* timed = std::get_if<TimedKey>(&key);
+  return timed != nullptr && timed->is_from_port() ? kPortRoot : root_in(fingerprint);
+}
 /// Whether two requests are the same, whatever their names.
 constexpr bool is_same_request(std::uint64_t a, std::uint64_t b) { return (a ^ b) << kRootBits == 0; }
 

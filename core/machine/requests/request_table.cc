@@ -4,22 +4,11 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/marks.h"
 #include "core/machine/store/messages.h"
 
 namespace pawl::machine {
 namespace {
-
-/// The last of `count` numbers. Whatever comes of nonsense, it is the same everywhere.
-std::int64_t last_of(std::int64_t first, std::int64_t count, std::int64_t increment) {
-  const std::uint64_t steps = static_cast<std::uint64_t>(count) - 1;
-  return static_cast<std::int64_t>(static_cast<std::uint64_t>(first) +
-                                   steps * static_cast<std::uint64_t>(increment));
-}
-
-/// Whether a record can hold the numbers themselves.
-bool lies_inside(const Reserved& reserved) {
-  return reserved.count != 0 && reserved.last == last_of(reserved.first, reserved.count, reserved.increment);
-}
 
 /// What a record's answer takes beside it.
 struct Size {
@@ -60,7 +49,7 @@ Size size_of(const Outcome& outcome) {
 
 std::uint64_t RequestTable::places_of(const Outcome& answer) {
   const Reserved* numbers = answer ? std::get_if<Reserved>(&*answer) : nullptr;
-  if (numbers != nullptr && lies_inside(*numbers)) return 1;
+  if (numbers != nullptr && PackedAnswer::of(*numbers)) return 1;
   const Size size = size_of(answer);
   return 1 + size.places + size.name_bytes / 100;
 }
@@ -72,39 +61,18 @@ std::uint64_t RequestTable::bytes_of(const Outcome& answer) {
   return kEach * (transacted == nullptr ? 1 : transacted->answers.size()) + size_of(answer).name_bytes;
 }
 
-std::uint64_t RequestTable::places_of(const Record& record) const {
-  return record.count != 0 ? 1 : places_of(*others_[static_cast<std::uint32_t>(record.first)]);
-}
-
-RequestTable::Record RequestTable::record_of(const RememberedNumbers& row) {
-  return {.order = row.order,
-          .fingerprint = row.fingerprint,
-          .at = row.at,
-          .first = row.numbers.first,
-          .count = row.numbers.count,
-          .increment = row.numbers.increment,
-          .revision = row.numbers.revision,
-          .incarnation = row.numbers.incarnation};
-}
-
 RequestTable::Record RequestTable::record_of(const RememberedRequest& row) {
-  const Reserved* numbers = row.answer ? std::get_if<Reserved>(&*row.answer) : nullptr;
-  if (numbers != nullptr && lies_inside(*numbers))
-    return record_of(RememberedNumbers{
-        .order = row.order, .key = {}, .fingerprint = row.fingerprint, .at = row.at, .numbers = *numbers});
-  Record record{.order = row.order, .fingerprint = row.fingerprint, .at = row.at};
-  record.first = others_.insert(std::make_shared<const Outcome>(row.answer));
-  return record;
+  const std::optional<PackedAnswer> packed = PackedAnswer::of(row.answer);
+  PAWL_SOMETIMES("machine.reply-of-a-write-is-packed",
+                 packed && !std::holds_alternative<Reserved>(*row.answer));
+  return {
+      row.order, row.fingerprint, row.at,
+      packed ? *packed : PackedAnswer::in_box(others_.insert(std::make_shared<const Outcome>(row.answer)))};
 }
 
 Outcome RequestTable::answer_of(const Record& record) const {
-  if (record.count == 0) return *others_[static_cast<std::uint32_t>(record.first)];
-  return Reserved{.first = record.first,
-                  .last = last_of(record.first, record.count, record.increment),
-                  .count = record.count,
-                  .increment = record.increment,
-                  .revision = record.revision,
-                  .incarnation = record.incarnation};
+  const auto box = record.answer.box();
+  return box ? *others_[*box] : record.answer.unpack();
 }
 
 RememberedRequest RequestTable::row_of(const RequestKey& key, const Record& record) const {
@@ -117,13 +85,14 @@ RememberedRequest RequestTable::row_of(const RequestKey& key, const Record& reco
 
 /// The order of roots by their first ones, after the first one of this root has changed.
 void RequestTable::note_first(std::uint64_t root, const Record* before) {
+  if (root == kPortRoot) return;
   const Record* now = first_timed(root);
   if (before != nullptr) firsts_.erase({before->at, root});
   if (now != nullptr) firsts_.emplace(now->at, root);
 }
 
 bool RequestTable::insert(const Timed& timed) {
-  const std::uint64_t root = root_in(timed.record.fingerprint);
+  const std::uint64_t root = counted_root(timed.key, timed.record.fingerprint);
   SortedQueue<Timed>& queue = timed_[root];
   const bool is_first = queue.empty() || timed.key < queue.front().key;
   const std::optional<Record> before =
@@ -143,16 +112,18 @@ bool RequestTable::add(const RememberedRequest& row) {
     drop_answer(record);
     return false;
   }
-  (timed != nullptr ? timed_places_ : free_form_places_).add(root_in(row.fingerprint), places_of(record));
+  (timed != nullptr ? timed_places_ : free_form_places_)
+      .add(counted_root(row.key, row.fingerprint), places_of(row.answer));
   digest_ = digest_.plus(digest_of(row));
   newest_order_ = std::max(newest_order_, row.order);
   return true;
 }
 
 bool RequestTable::add(const RememberedNumbers& row) {
-  if (!lies_inside(row.numbers)) return add(row.whole());
-  if (!insert({row.key, record_of(row)})) return false;
-  timed_places_.add(root_in(row.fingerprint), 1);
+  const std::optional<PackedAnswer> packed = PackedAnswer::of(row.numbers);
+  if (!packed) return add(row.whole());
+  if (!insert({row.key, {row.order, row.fingerprint, row.at, *packed}})) return false;
+  timed_places_.add(counted_root(row.key, row.fingerprint), 1);
   digest_ = digest_.plus(digest_of(row));
   newest_order_ = std::max(newest_order_, row.order);
   return true;
@@ -160,8 +131,8 @@ bool RequestTable::add(const RememberedNumbers& row) {
 
 bool RequestTable::add(RequestTable&& part) {
   const auto keep_answer = [&](auto& it) {
-    if (it.record.count != 0) return;
-    it.record.first = others_.insert(std::move(part.others_[static_cast<std::uint32_t>(it.record.first)]));
+    if (const auto box = it.record.answer.box())
+      it.record.answer = PackedAnswer::in_box(others_.insert(std::move(part.others_[*box])));
   };
   for (auto& [root, theirs] : part.timed_) {
     if (part.others_.count() > 0) theirs.change_each(keep_answer);
@@ -188,7 +159,7 @@ bool RequestTable::add(RequestTable&& part) {
 }
 
 void RequestTable::drop_answer(const Record& record) {
-  if (record.count == 0) others_.erase(static_cast<std::uint32_t>(record.first));
+  if (const auto box = record.answer.box()) others_.erase(*box);
 }
 
 const RequestTable::Record* RequestTable::find(const RequestKey& key, std::uint64_t root) const {
@@ -237,8 +208,8 @@ RememberedRequest RequestTable::take_first_free_form() {
 
 /// It is in no order any more.
 RememberedRequest RequestTable::take(const RequestKey& key, const Record& record, Places& places) {
-  places.remove(root_in(record.fingerprint), places_of(record));
   RememberedRequest row = row_of(key, record);
+  places.remove(counted_root(key, record.fingerprint), places_of(row.answer));
   digest_ = digest_.minus(digest_of(row));
   drop_answer(record);
   return row;

@@ -17,6 +17,7 @@
 
 #include "core/base/digest.h"
 #include "core/machine/requests/free_form_queue.h"
+#include "core/machine/requests/packed_answer.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/requests/sorted_queue.h"
 #include "core/machine/row.h"
@@ -64,17 +65,11 @@ class Places {
 
 class RequestTable {
  public:
-  /// Most answers are numbers handed out, and those lie in it. With a `count` of 0 it is another answer, and
-  /// `first` says where that is kept.
   struct Record {
     std::uint64_t order = 0;
     std::uint64_t fingerprint = 0;
     ClusterTime at{};
-    std::int64_t first = 0;
-    std::int64_t count = 0;
-    std::int64_t increment = 0;
-    std::uint64_t revision = 0;
-    std::uint64_t incarnation = 0;
+    PackedAnswer answer{};
   };
 
   /// False: there is one under that key already.
@@ -93,7 +88,7 @@ class RequestTable {
   const Record* first_timed(std::uint64_t root) const;
   /// The time inside its key; there is one.
   WallTime first_time(std::uint64_t root) const { return timed_.at(root).front().key.time(); }
-  /// Of these first ones of all roots the one that was answered first; null: there is none.
+  /// Of these first ones of all roots but kPortRoot the one that was answered first; null: there is none.
   const Record* first_timed() const {
     return firsts_.empty() ? nullptr : first_timed(firsts_.begin()->second);
   }
@@ -141,9 +136,7 @@ class RequestTable {
     Record record;
   };
 
-  static Record record_of(const RememberedNumbers& row);
   Record record_of(const RememberedRequest& row);
-  std::uint64_t places_of(const Record& record) const;
   void drop_answer(const Record& record);
   RememberedRequest row_of(const RequestKey& key, const Record& record) const;
   RememberedRequest take(const RequestKey& key, const Record& record, Places& places);
@@ -158,7 +151,7 @@ class RequestTable {
   FreeFormQueue<FreeForm> free_form_;
   Places timed_places_;
   Places free_form_places_;
-  /// Answers that are no numbers handed out.
+  /// The boxes of PackedAnswer.
   Slab<std::shared_ptr<const Outcome>> others_;
   std::uint64_t newest_order_ = 0;
   Digest digest_;

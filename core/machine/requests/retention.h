@@ -27,4 +27,7 @@ struct Retention {
   bool operator==(const Retention&) const = default;
 };
 
+/// For how long a port's key is remembered (request_key.h).
+Duration port_key_time(const Retention& retention);
+
 }  // namespace pawl::machine

@@ -198,7 +198,7 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
       keys_->put(store::kSequenceExpiries, {.key = alter.name,
                                             .value = Bytes(std::to_string(*incarnation)),
                                             .timestamp = writer(applying).timestamp,
-                                            .lifetime = expiry->lifetime});
+                                            .lifetime = expiry->lifetime()});
     }
   stale_expiries_.note(alter.name, *keys_);
   return Found{std::move(next)};

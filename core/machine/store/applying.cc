@@ -62,6 +62,11 @@ store::Writer StateMachine::writer(Applying& applying) {
           measures_deletions ? std::optional(context.retention.history_bytes) : std::nullopt};
 }
 
+Outcome StateMachine::apply_one(const ApplyContext& context, const PlainSet& set) {
+  Applying applying{context};
+  return writer(applying).write(set);
+}
+
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {
   // The previous receipt has advanced the clock, so the writer takes the next timestamp.
   if (const auto* receipt = store::request_as<store::Receipt>(operation); receipt != nullptr)
@@ -123,7 +128,7 @@ void StateMachine::clean_up(const ApplyContext& context) {
 
 void StateMachine::remove_orphans(std::uint64_t count_max) {
   for (; count_max > 0 && has_orphans(); --count_max) {
-    keys_->erase(orphans_.back().first, std::move(orphans_.back().second), orphans_timestamp_);
+    keys_->erase(orphans_.back().first, orphans_.back().second, orphans_timestamp_);
     orphans_.pop_back();
     if (!has_orphans()) orphans_ = next_orphans(*keys_, locks_, *ledger_);
   }

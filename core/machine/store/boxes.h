@@ -10,13 +10,14 @@
 
 #include "core/base/digest.h"
 #include "core/base/ids.h"
+#include "core/machine/store/version_ptr.h"
 
 namespace pawl::store {
 struct KeyCompare;
 struct KeyName;
+struct LargeValue;
 struct Step;
 struct StepResult;
-struct Version;
 struct Writer;
 class KeyTable;
 }  // namespace pawl::store
@@ -70,7 +71,7 @@ struct CommitResult {
 /// A version of a key in `space`, or else a record.
 struct StoreRow {
   std::string space{};
-  std::shared_ptr<const store::Version> version{};
+  store::VersionPtr version{};
   std::shared_ptr<const commit::Record> record{};
   bool operator==(const StoreRow& other) const;
 };

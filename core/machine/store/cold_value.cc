@@ -1,7 +1,9 @@
 #include "core/machine/store/cold_value.h"
 
+#include <ranges>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/machine/store/fields.h"
 
 namespace pawl::store {
@@ -14,12 +16,18 @@ constexpr std::string_view kResidentSpacePrefix = "pawl.auth.";
 
 }  // namespace
 
-Bytes start_of(const Bytes& value, std::size_t size) {
-  if (size >= value.size()) return value;
-  if (!value.is_cold()) return Bytes(value.view().substr(0, size));
-  const ColdValue& whole = cold_part(value);
-  return Bytes::cold(std::make_shared<const ColdValue>(
-      ColdValue{Bytes::Placeholder(size), whole.digest, whole.row, whole.owner, whole_of(value)}));
+Bytes borrow_from(const Bytes& value, std::size_t size, std::vector<Patch> patches) {
+  if (size >= value.size() && patches.empty()) return value;
+  if (value.is_cold()) {
+    const ColdValue& whole = cold_part(value);
+    PAWL_CHECK(whole.whole.empty());
+    return Bytes::cold(std::make_shared<const ColdValue>(ColdValue{
+        Bytes::Placeholder(size), whole.digest, whole.row, whole.owner, value, std::move(patches)}));
+  }
+  Bytes borrowed(value.view().substr(0, size));
+  for (const auto& [offset, bytes] : std::views::reverse(patches))
+    if (offset < size) borrowed.write(offset, bytes.view().substr(0, size - offset));
+  return borrowed;
 }
 
 Digest value_digest(const Bytes& value) {
@@ -27,8 +35,8 @@ Digest value_digest(const Bytes& value) {
 }
 
 std::uint64_t evictable_bytes(std::string_view space, const Version& version) {
-  const std::size_t size = version.value.size();
-  return size <= kSmallValueBytesMax || space.starts_with(kResidentSpacePrefix) ? 0 : size - kColdValueBytes;
+  if (!version.large_value() || space.starts_with(kResidentSpacePrefix)) return 0;
+  return version.stored_size() - kColdValueBytes;
 }
 
 const machine::StoreRow* if_evictable(const machine::Row& row) {
@@ -36,22 +44,27 @@ const machine::StoreRow* if_evictable(const machine::Row& row) {
   return it != nullptr && it->version && evictable_bytes(it->space, *it->version) != 0 ? it : nullptr;
 }
 
-void evict(const VersionPtr& version, machine::StoreRowKey row) {
-  Bytes& value = version->value;
-  value = Bytes::cold(std::make_shared<const ColdValue>(
-      ColdValue{Bytes::Placeholder(value.size()), value_digest(value), std::move(row), version}));
+void evict(const std::shared_ptr<LargeValue>& value, machine::StoreRowKey row) {
+  Bytes& bytes = value->bytes;
+  bytes = Bytes::cold(std::make_shared<const ColdValue>(
+      ColdValue{Bytes::Placeholder(bytes.size()), value_digest(bytes), std::move(row), value}));
 }
 
 machine::StoreRow evicted(machine::StoreRow row) {
   if (!row.version || evictable_bytes(row.space, *row.version) == 0) return row;
-  row.version = std::make_shared<const Version>(*row.version);
-  evict(row.version, key_of(row));
+  row.version = row.version->copy();
+  evict(row.version->large_value(), key_of(row));
   return row;
 }
 
+VersionPtr with_loaded_value(const Version& version, Bytes value) {
+  VersionFields fields = version.fields();
+  fields.value = std::move(value);
+  return Version::make(fields);
+}
+
 bool holds_value(const machine::StoreRow& row, const Bytes& cold) {
-  return row.version && !row.version->value.is_cold() &&
-         value_digest(row.version->value) == value_digest(cold);
+  return row.version && !row.version->is_cold() && value_digest(row.version->value()) == value_digest(cold);
 }
 
 bool has_cold_value(const machine::Outcome& outcome) {

@@ -7,21 +7,20 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <vector>
 
 #include "core/machine/row.h"
 #include "core/machine/store/version.h"
 
 namespace pawl::store {
 
-/// Such values always stay in memory. Digests and idempotency records depend on this number.
-inline constexpr std::size_t kSmallValueBytesMax = 256;
-
 struct ColdValue : Bytes::Placeholder {
   Digest digest;
   machine::StoreRowKey row;
-  std::weak_ptr<const Version> owner;
-  /// Set if this stands for the start of that cold value, which the other fields describe.
+  std::weak_ptr<LargeValue> owner;
+  /// Set if this is borrowed from that cold value, which the fields above describe.
   Bytes whole{};
+  std::vector<Patch> patches{};
 };
 
 /// The value must be cold.
@@ -29,8 +28,9 @@ inline const ColdValue& cold_part(const Bytes& value) {
   return static_cast<const ColdValue&>(value.placeholder());
 }
 
-/// The first `size` bytes of the value, which may be cold.
-Bytes start_of(const Bytes& value, std::size_t size);
+/// The first `size` bytes of a version's own value, which may be cold, with the patches written over them.
+/// The patches are in the order of their versions, and an earlier one covers a later one.
+Bytes borrow_from(const Bytes& value, std::size_t size, std::vector<Patch> patches = {});
 /// What must be loaded for a cold value.
 inline const Bytes& whole_of(const Bytes& cold) {
   return cold_part(cold).whole.empty() ? cold : cold_part(cold).whole;
@@ -43,10 +43,12 @@ std::uint64_t evictable_bytes(std::string_view space, const Version& version);
 /// Null unless the row is a version whose value can be evicted.
 const machine::StoreRow* if_evictable(const machine::Row& row);
 
-/// Makes the version's value cold. No other thread may be reading the version.
-void evict(const VersionPtr& version, machine::StoreRowKey row);
+/// Makes the value cold. No other thread may be reading its version.
+void evict(const std::shared_ptr<LargeValue>& value, machine::StoreRowKey row);
 /// A copy of the row, with a cold value if it can be evicted.
 machine::StoreRow evicted(machine::StoreRow row);
+/// A copy of the version, with the bytes that its cold value stands for.
+VersionPtr with_loaded_value(const Version& version, Bytes value);
 /// Whether a row from storage has the bytes that the cold value stands for.
 bool holds_value(const machine::StoreRow& row, const Bytes& cold);
 

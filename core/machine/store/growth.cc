@@ -90,7 +90,7 @@ void Growth::add(const IncrementKeyRequest& increment) {
   Size after = size_of(name).value_or(Size{});
   const Version* stored = std::exchange(after.stored, nullptr);
   const auto sum = stored != nullptr && stored->size() <= kSmallValueBytesMax
-                       ? add_decimals(stored->value.view(), increment.delta)
+                       ? add_decimals(stored->view(), increment.delta)
                        : std::nullopt;
   after.value_bytes = sum ? sum->size() : kNumberBytesMax;
   write(std::move(name), after, true, increment.key.size() + increment.delta.size());

@@ -50,8 +50,9 @@ machine::Valid validate_imported(const ImportedKey& key, const std::string& spac
   return key.lease.empty() ? machine::Valid{} : validate_lease_name(key.lease, space);
 }
 
-std::unexpected<Error> conflict(const std::string& reason) {
-  return std::unexpected(Error{ErrorCode::Conflict, "nothing was changed: " + reason});
+std::unexpected<Error> conflict(const std::string& cause, ErrorReason reason = ErrorReason::None) {
+  return std::unexpected(
+      Error{.code = ErrorCode::Conflict, .detail = "nothing was changed: " + cause, .reason = reason});
 }
 
 class ImportStep {
@@ -68,7 +69,8 @@ class ImportStep {
     }
     if (request_.step != head.import_step)
       return conflict(space.is_importing() ? "another client has taken over the import"
-                                           : "no import into this space is under way");
+                                           : "no import into this space is under way",
+                      ErrorReason::ImportLost);
     const std::uint64_t least = std::max(head.revision, space.key_count() == 0 ? 0 : head.import_highest);
     if (request_.finish_at != 0 && request_.finish_at < least)
       return conflict("the space has reached revision " + std::to_string(least));
@@ -160,7 +162,7 @@ class ImportStep {
                                .timestamp = target_.timestamp,
                                .create_revision = key.create_revision,
                                .count = key.version,
-                               .lifetime = lifetime.share(),
+                               .lifetime = lifetime,
                                .moved_revision = key.version == 0 ? head.revision : key.revision});
   }
 

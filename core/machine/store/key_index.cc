@@ -9,7 +9,7 @@ namespace pawl::store {
 using machine::NameIndex;
 
 std::uint32_t KeyIndex::slot_of(std::string_view key) const {
-  const auto has_key = [&](std::uint32_t slot) { return slots_[slot].version->key == key; };
+  const auto has_key = [&](std::uint32_t slot) { return slots_[slot].version->key() == key; };
   if (is_hashed())
     if (const auto slot = hashes_.find(NameIndex::hash_of(key), has_key)) return *slot;
   const Place place = locate(key);
@@ -22,8 +22,8 @@ const Version* KeyIndex::find(std::string_view key) const {
 }
 
 void KeyIndex::insert(VersionPtr version) {
-  const Place place = locate(version->key);
-  const std::uint32_t hash = NameIndex::hash_of(version->key);
+  const Place place = locate(version->key());
+  const std::uint32_t hash = NameIndex::hash_of(version->key());
   const std::uint32_t slot = slots_.insert({std::move(version), hash});
   order_.insert(place, slot, key_of());
   if (hashes_.has_room())
@@ -39,15 +39,14 @@ void KeyIndex::rehash() {
     if (slots_[slot].version) hashes_.insert(slots_[slot].hash, slot);
 }
 
-VersionPtr KeyIndex::replace(VersionPtr version) {
-  const std::uint32_t slot = slot_of(version->key);
-  PAWL_CHECK(slot != NameIndex::kNone);
-  return std::exchange(slots_[slot].version, std::move(version));
+VersionPtr* KeyIndex::find_to_replace(std::string_view key) {
+  const std::uint32_t slot = slot_of(key);
+  return slot == NameIndex::kNone ? nullptr : &slots_[slot].version;
 }
 
 VersionPtr KeyIndex::erase(std::string_view key) {
   const Place place = locate(key);
-  PAWL_CHECK(place != order_.end() && (*at(place))->key == key);
+  PAWL_CHECK(place != order_.end() && (*at(place))->key() == key);
   const std::uint32_t slot = order_[place];
   VersionPtr version = slots_[slot].version;
   hashes_.erase(slots_[slot].hash, slot);
@@ -61,14 +60,7 @@ void KeyIndex::prefetch(std::uint32_t hash, int step) const {
   const auto slot = hashes_.find(hash, [](std::uint32_t) { return true; }).value_or(NameIndex::kNone);
   if (slot == NameIndex::kNone) return;
   if (step == 1) return foresee(&slots_[slot]);
-  const Version& version = *slots_[slot].version;
-  if (step == 2) {
-    foresee(&version.key);
-    foresee(&version.lifetime);
-  } else {
-    foresee(version.key.data());
-    if (!version.value.is_cold()) foresee(version.value.data());
-  }
+  prefetch_version(slots_[slot].version.get());
 }
 
 }  // namespace pawl::store

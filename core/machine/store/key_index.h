@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/base/foresee.h"
 #include "core/machine/sequences/name_index.h"
 #include "core/machine/sequences/name_order.h"
 #include "core/machine/slab.h"
@@ -12,9 +13,16 @@
 
 namespace pawl::store {
 
+/// Asks for the memory of the version's numbers and of a short key and value. Null is allowed.
+inline void prefetch_version(const Version* version) {
+  if (version == nullptr) return;
+  foresee(version);
+  foresee(reinterpret_cast<const char*>(version) + 64);
+}
+
 class KeyIndex {
   auto key_of() const {
-    return [this](std::uint32_t slot) { return std::string_view(slots_[slot].version->key); };
+    return [this](std::uint32_t slot) { return slots_[slot].version->key(); };
   }
 
  public:
@@ -38,12 +46,13 @@ class KeyIndex {
   const Version* find(std::string_view key) const;
   /// The version's key is not here yet.
   void insert(VersionPtr version);
-  /// For these two the key is here. They return the version that it had.
-  VersionPtr replace(VersionPtr version);
+  /// As find(), for replacing the version by another of the same key. Valid until a key is added or erased.
+  VersionPtr* find_to_replace(std::string_view key);
+  /// The key is here. Returns the version that it had.
   VersionPtr erase(std::string_view key);
 
   /// A lookup follows this many pointers. Prefetching each step for several keys overlaps their cache misses.
-  static constexpr int kLookupSteps = 4;
+  static constexpr int kLookupSteps = 3;
   void prefetch(std::uint32_t hash, int step) const;
 
  private:

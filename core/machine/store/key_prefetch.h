@@ -16,8 +16,11 @@ class KeyPrefetch {
 
   explicit KeyPrefetch(const KeyTable& keys) : keys_(keys) {}
 
-  void add(std::string_view space, std::string_view key) {
-    lookups_.at(count_++) = {&keys_.space(space).live_keys(), machine::NameIndex::hash_of(key)};
+  /// Returns the key's hash.
+  std::uint32_t add(std::string_view space, std::string_view key) {
+    const std::uint32_t hash = machine::NameIndex::hash_of(key);
+    lookups_.at(count_++) = {&keys_.space(space).live_keys(), hash};
+    return hash;
   }
   void run() const {
     // A single lookup has nothing to overlap with.

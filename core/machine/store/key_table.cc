@@ -74,49 +74,52 @@ std::uint64_t KeyTable::next_timestamp(WallTime wall) const {
 
 void KeyTable::advance_clock(std::uint64_t timestamp) { clock_ = std::max(clock_, timestamp); }
 
-Space& KeyTable::modify(const std::string& name) {
-  modified_.insert(name);
+Space& KeyTable::modify(std::string_view name) {
   auto found = spaces_.find(name);
   if (found == spaces_.end()) {
     commit::SpaceHead head = space(name).head();
     head.name = name;
     found = spaces_.emplace(name, Tracked{Space(std::move(head))}).first;
   }
+  if (!std::exchange(found->second.is_modified, true)) modified_.insert(found->first);
   return found->second.space;
 }
 
-std::uint64_t KeyTable::put(const std::string& name, Version version) {
+std::uint64_t KeyTable::put(std::string_view name, VersionFields version) {
   version.count = 1;
-  return add(name, std::move(version));
+  return add(name, version);
 }
 
-std::uint64_t KeyTable::erase(const std::string& name, std::string key, std::uint64_t timestamp) {
-  return add(name, {.key = std::move(key), .timestamp = timestamp});
+std::uint64_t KeyTable::erase(std::string_view name, std::string_view key, std::uint64_t timestamp) {
+  NewVersion deletion = Version::make(key, "", {});
+  deletion->timestamp = timestamp;
+  return add(name, std::move(deletion));
 }
 
-std::uint64_t KeyTable::add(const std::string& name, Version version) {
+std::uint64_t KeyTable::add(std::string_view name, NewVersion version) {
   const bool was_new = clock_before_ && !has_space(name);
   Space& target = modify(name);
-  const std::uint64_t before = target.head().revision;
-  const bool was_deleted = std::exchange(target.head().is_deleted, false);
+  commit::SpaceHead& head = target.head();
+  const std::uint64_t before = head.revision;
+  const bool was_deleted = std::exchange(head.is_deleted, false);
   const auto& history = target.history();
-  PAWL_CHECK(!target.is_importing() || version.moved_revision != 0);
+  PAWL_CHECK(!target.is_importing() || version->moved_revision() != 0);
   if (!spans_groups(name) && !target.is_importing() &&
-      (history.empty() || !keeps_history(name) || history.back().current->timestamp != version.timestamp))
-    ++target.head().revision;
-  const std::uint64_t written =
-      spans_groups(name) || is_ephemeral_ ? version.timestamp : target.head().revision;
-  version.position.revision = written;
-  advance_clock(version.timestamp);
-  Change change = target.add(std::move(version));
-  lifetimes_.update(name, change.current.get(), change.previous.get());
+      (history.empty() || !keeps_history(name) || history.back().current->timestamp != version->timestamp))
+    ++head.revision;
+  const std::uint64_t written = spans_groups(name) || is_ephemeral_ ? version->timestamp : head.revision;
+  version->position.revision = written;
+  version->is_uncommitted = clock_before_.has_value();
+  advance_clock(version->timestamp);
+  const Change& change = target.add(std::move(version));
+  lifetimes_.update(head.name, change.current.get(), change.previous.get());
   ++write_count_;
   work_.charge(kVisitsPerWrite);
   if (clock_before_) {
-    undo_.push_back({name, std::move(change), before, was_new, was_deleted});
+    undo_.push_back({head.name, change, before, was_new, was_deleted});
   } else {
+    rows_.add(head.name, change.current);
     target.restore_order();
-    rows_.add(name, std::move(change.current));
   }
   return written;
 }
@@ -130,15 +133,15 @@ void KeyTable::compact(const CompactRequest& request) {
   head.first_event = std::max(head.first_event, request.revision);
 }
 
-void KeyTable::note_shared_value(const std::string& name, std::string_view key) {
-  shared_values_.emplace_back(name, find(name, key)->position);
+void KeyTable::note_shared_value(std::string_view name, std::string_view key, Patch patch) {
+  shared_values_.push_back({std::string(name), find(name, key)->position, std::move(patch)});
 }
 
 void KeyTable::share_values() {
   std::map<std::string, std::vector<VersionPtr>> borrowers;
-  for (const auto& [name, position] : std::exchange(shared_values_, {})) {
+  for (auto& [name, position, patch] : std::exchange(shared_values_, {})) {
     PAWL_SOMETIMES("store.history-shares-a-value");
-    auto [before, borrower] = modify(name).share_value(position);
+    auto [before, borrower] = modify(name).share_value(position, std::move(patch));
     rows_.remove(name, *before);
     borrowers[name].push_back(std::move(borrower));
   }
@@ -186,7 +189,10 @@ void KeyTable::begin() {
 /// Only now, so that a trial hashes nothing.
 void KeyTable::store_transaction() {
   std::map<std::string, std::vector<VersionPtr>> written;
-  for (Undo& it : undo_) written[it.space].push_back(std::move(it.change.current));
+  for (Undo& it : undo_) {
+    it.change.current->is_uncommitted = false;
+    written[it.space].push_back(std::move(it.change.current));
+  }
   for (auto& [name, versions] : written) {
     modify(name).restore_order();
     rows_.add(name, std::move(versions));
@@ -251,6 +257,7 @@ void KeyTable::recount(Tracked& tracked) {
 void KeyTable::settle(const machine::ApplyContext& context, std::uint64_t frontier) {
   trim(context, frontier, UINT64_MAX);
   drops_left_.reset();
+  for (const std::string& name : modified_) spaces_.at(name).is_modified = false;
   if (is_ephemeral_) {
     for (const std::string& name : modified_) drop_if_empty(name);
     return modified_.clear();
@@ -292,35 +299,57 @@ std::uint64_t KeyTable::trim(const machine::ApplyContext& context, std::uint64_t
     }
     drops_left_ = kExtraDrops.value() + 2 * std::exchange(write_count_, 0);
   }
+  std::uint64_t dropped = 0;
+  while (dropped < count && *drops_left_ > 0) {
+    const std::uint64_t run = trim_oldest_space(context, frontier, std::min(count - dropped, *drops_left_));
+    dropped += run;
+    if (run == *drops_left_) kExtraDrops.note_use(kExtraDrops.value());
+    drops_left_ = run == 0 ? 0 : *drops_left_ - run;
+  }
+  return dropped;
+}
+
+/// Drops up to `count` changes of one space, for as long as its oldest change is due and is the oldest of
+/// all.
+std::uint64_t KeyTable::trim_oldest_space(const machine::ApplyContext& context, std::uint64_t frontier,
+                                          std::uint64_t count) {
+  const auto may_drop = [&](const auto& it) { return !spans_groups(it.second) || it.first < frontier; };
+  const auto oldest = std::ranges::find_if(oldest_, may_drop);
+  if (oldest == oldest_.end()) return 0;
+  const auto rival = std::ranges::find_if(std::next(oldest), oldest_.end(), may_drop);
+  Tracked& tracked = spaces_.at(oldest->second);
+  Space& space = tracked.space;
+  const std::string& name = space.head().name;
   const std::uint64_t now = timestamp_of(context.wall);
   const std::uint64_t age_max = timestamp_of({context.retention.history_time.ns});
   const std::uint64_t recent_age_max = std::min(age_max, timestamp_of({kRecentHistoryTime.ns}));
+  // The erasable spaces are about to go, so nobody's history has to make room for them.
+  const std::uint64_t bytes_before = usage_.history_bytes - erasable_.size() * kSpaceBytes;
+  const std::uint64_t own_bytes_before = space.history_bytes();
+  const auto is_due = [&](std::uint64_t rank) {
+    // Ephemeral timestamps are not times. A manually compacted space has only rank 0.
+    return rank == 0 || (!is_ephemeral_ && rank + age_max < now) ||
+           bytes_before - (own_bytes_before - space.history_bytes()) > context.retention.history_bytes;
+  };
+  const auto is_next = [&](std::uint64_t rank) {
+    const std::pair<std::uint64_t, std::string_view> own(rank, name);
+    return may_drop(own) && (rival == oldest_.end() || own < decltype(own)(*rival));
+  };
+  const bool has_readers = !is_ephemeral_ && !name.contains('#');
   std::uint64_t dropped = 0;
-  for (; dropped < count && *drops_left_ > 0; ++dropped) {
-    auto oldest = oldest_.begin();
-    while (oldest != oldest_.end() && spans_groups(oldest->second) && oldest->first >= frontier) ++oldest;
-    // These spaces are about to go, so nobody's history has to make room for them.
-    const std::uint64_t bytes = usage_.history_bytes - erasable_.size() * kSpaceBytes;
-    // Ephemeral timestamps are not times.
-    const bool is_due =
-        oldest != oldest_.end() && (oldest->first == 0 || (!is_ephemeral_ && oldest->first + age_max < now) ||
-                                    bytes > context.retention.history_bytes);
-    if (!is_due) {
-      drops_left_ = 0;
-      break;
-    }
+  for (auto rank = tracked.rank; dropped < count && rank && is_next(*rank) && is_due(*rank);
+       rank = rank_of(space)) {
     PAWL_FAULT_POINT("store.history-is-trimmed");
-    Tracked& tracked = spaces_.at(oldest->second);
-    Space& space = modify(oldest->second);
-    const bool is_recent =
-        !is_ephemeral_ && !space.head().name.contains('#') &&
-        space.history().front().current->position.revision > space.head().imported_revision &&
-        space.history().front().current->timestamp + recent_age_max >= now;
+    const Version& version = *space.history().front().current;
+    const bool is_recent = has_readers && version.position.revision > space.head().imported_revision &&
+                           version.timestamp + recent_age_max >= now;
     recent_.on_drop(space, is_recent, context.now);
     drop_oldest(space);
-    recount(tracked);
-    if (--*drops_left_ == 0) kExtraDrops.note_use(kExtraDrops.value());
+    ++dropped;
   }
+  if (dropped == 0) return 0;
+  modify(name);
+  recount(tracked);
   return dropped;
 }
 
@@ -372,18 +401,18 @@ bool KeyTable::restore_space(const commit::SpaceHead& head) {
 bool KeyTable::restore_version(const std::string& name, const Version& version) {
   const auto tracked = spaces_.find(name);
   const bool has_valid_sizes =
-      !version.key.empty() &&
-      version.key.size() <= kKeySizeMax + (name.ends_with(kRangeTableSuffix) ? 1 : 0) &&
+      !version.key().empty() &&
+      version.key().size() <= kKeySizeMax + (name.ends_with(kRangeTableSuffix) ? 1 : 0) &&
       version.size() <= kValueBytesMax;
   const bool has_valid_numbers = version.position.revision <= revision(name) && version.timestamp <= clock_ &&
                                  version.count <= kNumberMax && version.expires().ns >= 0;
   if (tracked == spaces_.end() || !has_valid_sizes || !has_valid_numbers ||
-      (version.count == 0 && version.lifetime))
+      (version.count == 0 && version.has_lifetime()))
     return false;
-  const auto change = tracked->second.space.restore(version);
+  const auto change = tracked->second.space.restore(version.copy());
   if (!change) return false;
   // A cold value must refer to the space's own copy of the version.
-  if (version.value.is_cold()) evict(change->current, cold_part(version.value).row);
+  if (version.is_cold()) evict(change->current->large_value(), cold_part(version.large_value()->bytes).row);
   lifetimes_.update(name, change->current.get(), change->previous.get());
   recount(tracked->second);
   return true;

@@ -62,16 +62,24 @@ class KeyTable {
   void make_ephemeral() { is_ephemeral_ = true; }
   bool is_ephemeral() const { return is_ephemeral_; }
 
-  /// Writes with the same timestamp share a revision. Both return the revision.
-  std::uint64_t put(const std::string& name, Version version);
-  std::uint64_t erase(const std::string& name, std::string key, std::uint64_t timestamp);
+  /// Writes with the same timestamp share a revision. All of these return the revision.
+  std::uint64_t put(std::string_view name, VersionFields version);
+  std::uint64_t erase(std::string_view name, std::string_view key, std::uint64_t timestamp);
   /// As put(), or as erase() if the count is 0.
-  std::uint64_t add(const std::string& name, Version version);
+  std::uint64_t add(std::string_view name, NewVersion version);
+  std::uint64_t add(std::string_view name, const VersionFields& version) {
+    return add(name, Version::make(version));
+  }
   void compact(const CompactRequest& request);
   /// For an import, which keeps the head valid itself (importing.h).
   commit::SpaceHead& head_to_change(const std::string& name) { return modify(name).head(); }
-  /// The key's newest value begins with its previous one. The next settle() lets the two share it.
-  void note_shared_value(const std::string& name, std::string_view key);
+  /// With the patch, the key's newest value begins with its previous one. The next settle() lets the two
+  /// share it.
+  void note_shared_value(std::string_view name, std::string_view key, Patch patch);
+  /// As Space::take_value().
+  Bytes take_value(std::string_view name, const Version& newest, Patch patch) {
+    return modify(name).take_value(newest, std::move(patch));
+  }
 
   /// The space has no keys. It stops counting against the quota, and is erased with the last of its history.
   void mark_deleted(const std::string& name);
@@ -125,6 +133,13 @@ class KeyTable {
     std::optional<commit::SpaceHead> saved{};
     machine::StoreUsage counted{};
     std::optional<std::uint64_t> rank{};
+    /// Whether it is in modified_.
+    bool is_modified = false;
+  };
+  struct SharedValue {
+    std::string space;
+    Position position;
+    Patch patch;
   };
   struct Undo {
     std::string space;
@@ -134,10 +149,12 @@ class KeyTable {
     bool was_deleted = false;
   };
 
-  Space& modify(const std::string& name);
+  Space& modify(std::string_view name);
   void recount(Tracked& tracked);
   void share_values();
   void store_transaction();
+  std::uint64_t trim_oldest_space(const machine::ApplyContext& context, std::uint64_t frontier,
+                                  std::uint64_t count);
   void drop_oldest(Space& space);
   void set_floor(std::uint64_t revision, std::uint64_t timestamp);
   commit::StoreHead head() const;
@@ -166,7 +183,7 @@ class KeyTable {
   // Since the last settle().
   std::set<std::string> modified_;
   std::uint64_t write_count_ = 0;
-  std::vector<std::pair<std::string, Position>> shared_values_;
+  std::vector<SharedValue> shared_values_;
   /// Set once trimming has begun.
   std::optional<std::uint64_t> drops_left_;
   // Since begin().

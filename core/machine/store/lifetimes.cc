@@ -16,25 +16,26 @@ const tunable::Limit kOrphansPerSearch({"limit.orphans-per-search", 1024, 1, 2})
 }  // namespace
 
 void Lifetimes::update(const std::string& space, const Version* added, const Version* removed) {
-  if (removed != nullptr && removed->lifetime) {
-    const bool was_timed = by_expiry_.erase({removed->expires(), {space, removed->key}}) != 0;
+  if (removed != nullptr && removed->has_lifetime()) {
+    const std::string key(removed->key());
+    const bool was_timed = by_expiry_.erase({removed->expires(), {space, key}}) != 0;
     PAWL_CHECK(was_timed == (removed->expires().ns != 0));
     if (const machine::Guard* session = removed->session()) {
       const auto keys = by_session_.find({session->lock, session->token});
       PAWL_CHECK(keys != by_session_.end());
-      keys->second.erase({space, removed->key});
+      keys->second.erase({space, key});
       if (keys->second.empty()) by_session_.erase(keys);
-      if (space.empty())
-        default_space_session_keys_.erase({std::string(machine::root_of(removed->key)), removed->key});
+      if (space.empty()) default_space_session_keys_.erase({std::string(machine::root_of(key)), key});
     }
   }
-  if (added == nullptr) return;
-  if (added->expires().ns != 0) by_expiry_.insert({added->expires(), {space, added->key}});
+  if (added == nullptr || !added->has_lifetime()) return;
+  const std::string key(added->key());
+  if (added->expires().ns != 0) by_expiry_.insert({added->expires(), {space, key}});
   if (const machine::Guard* session = added->session()) {
     const auto [keys, is_new] = by_session_.try_emplace({session->lock, session->token});
-    keys->second.insert({space, added->key});
+    keys->second.insert({space, key});
     if (is_new) unchecked_.insert(keys->first);
-    if (space.empty()) default_space_session_keys_.emplace(machine::root_of(added->key), added->key);
+    if (space.empty()) default_space_session_keys_.emplace(machine::root_of(key), key);
   }
 }
 

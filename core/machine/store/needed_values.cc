@@ -76,7 +76,7 @@ void NeededValues::add_step(const KeyTable& keys, const Step& step) {
 
 void NeededValues::add_range(const KeyTable& keys, const std::string& space, const KeyRange& range) {
   keys.space(space).for_each_live(range, [&](const VersionPtr& it) {
-    if (evictable_bytes(space, *it) != 0) add_value(key_of(machine::StoreRow{space, it}), it->value);
+    if (evictable_bytes(space, *it) != 0) add_value(key_of(machine::StoreRow{space, it}), it->value());
     return true;
   });
 }

@@ -28,7 +28,7 @@ inline std::uint64_t number_at(std::string_view bytes, std::size_t index) {
 
 /// Of the value; 0 for null.
 inline std::uint64_t number_at(const Version* version, std::size_t index) {
-  return version == nullptr ? 0 : number_at(version->value.view(), index);
+  return version == nullptr ? 0 : number_at(version->view(), index);
 }
 
 }  // namespace pawl::store

@@ -18,13 +18,13 @@ namespace pawl::store {
 
 /// Without a time to live, which would make a historical read unrepeatable.
 inline KeyValue past_entry(const Version& version, Bytes value) {
-  return {.key = version.key,
+  return {.key = std::string(version.key()),
           .value = std::move(value),
           .revision = version.revision(),
           .create_revision = version.create_revision,
           .version = version.count,
           .timestamp = version.written_at(),
-          .session = version.lifetime ? version.lifetime->session : std::nullopt,
+          .session = version.lifetime().session,
           .size = version.size()};
 }
 
@@ -54,7 +54,7 @@ struct PastView {
   Found find(const std::string& key, Work& work) const {
     for (const RecentHistory::Kept& it : dropped) {
       work.charge();
-      if (it.change.current->key == key) return {if_live(it.change.previous.get()), true};
+      if (it.change.current->key() == key) return {if_live(it.change.previous.get()), true};
     }
     return {space.at_revision(space.newest(key), revision)};
   }
@@ -62,23 +62,23 @@ struct PastView {
   /// Calls `visit` with a key and its version, which may be null, in key order until it returns false.
   void for_each(const KeyRange& range, Work& work, const auto& visit) const {
     const auto visit_newest = [&](const VersionPtr& it) {
-      return visit(it->key, Found{space.at_revision(it.get(), revision)});
+      return visit(it->key(), Found{space.at_revision(it.get(), revision)});
     };
     if (dropped.empty()) return space.for_each_at(range, revision, work, visit_newest);
     work.charge(dropped.size());
     std::map<std::string_view, const Change*> first_changes;
     for (const RecentHistory::Kept& it : dropped)
-      if (range.contains(it.change.current->key))
-        first_changes.try_emplace(it.change.current->key, &it.change);
+      if (range.contains(it.change.current->key()))
+        first_changes.try_emplace(it.change.current->key(), &it.change);
     auto next = first_changes.begin();
     bool goes_on = true;
     const auto visit_next = [&] {
       const Change& change = *(next++)->second;
-      goes_on = visit(change.current->key, Found{if_live(change.previous.get()), true});
+      goes_on = visit(change.current->key(), Found{if_live(change.previous.get()), true});
     };
     space.for_each(range, [&](const VersionPtr& it) {
-      const bool is_dropped = first_changes.contains(it->key);
-      while (goes_on && next != first_changes.end() && next->first <= it->key) visit_next();
+      const bool is_dropped = first_changes.contains(it->key());
+      while (goes_on && next != first_changes.end() && next->first <= it->key()) visit_next();
       return goes_on = goes_on && (is_dropped || visit_newest(it));
     });
     while (goes_on && next != first_changes.end()) visit_next();
@@ -87,7 +87,7 @@ struct PastView {
   std::uint64_t count(const KeyRange& range, Work& work) const {
     if (dropped.empty()) return space.count_at(range, revision, work);
     std::uint64_t count = 0;
-    for_each(range, work, [&](const std::string&, Found found) {
+    for_each(range, work, [&](std::string_view, Found found) {
       if (found.version != nullptr) ++count;
       return work.charge();
     });

@@ -147,7 +147,7 @@ Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan)
   if (scan.count) page.count = view->count(range, work);
   if (work.is_exhausted()) return std::unexpected(too_much_work());
   bool lacks_value = false;
-  view->for_each(range, work, [&](const std::string& key, Found found) {
+  view->for_each(range, work, [&](std::string_view key, Found found) {
     // The page ends early among many keys that did not exist at the revision.
     if (!work.charge() && key != range.start) {
       page.next = key;
@@ -224,7 +224,7 @@ Result<ReadEventsReply> read_events(const Reader& reader, const ReadEventsReques
   const auto add = [&](const Change& change, bool is_kept) {
     if (page.more || lacks_value || change.current->position >= end) return false;
     std::optional<Event> event;
-    if (range.contains(change.current->key) && change.current->moved_revision == 0) {
+    if (range.contains(change.current->key()) && change.current->moved_revision() == 0) {
       event = event_of(space, change, is_kept, poll.with_previous);
       lacks_value = !event;
       if (event) bytes += encoded_size(*event);
@@ -304,10 +304,11 @@ bool satisfies(const Version& version, const KeyCompare& compare) {
     case Target::Revision: return by_number(version.revision());
     case Target::CreateRevision: return by_number(version.create_revision);
     case Target::Version: return by_number(version.count);
-    case Target::Number: return parse_integer(version.value).transform(by_number).value_or(false);
+    case Target::Number:
+      return !version.is_cold() && parse_integer(version.view()).transform(by_number).value_or(false);
     case Target::Session:
       return by_bytes(version.session() != nullptr ? version.session()->lock : std::string_view());
-    default: return version.count != 0 && by_bytes(version.value.view());
+    default: return version.count != 0 && by_bytes(version.view());
   }
 }
 
@@ -362,7 +363,8 @@ bool Reader::holds(const KeyCompare& compare) const {
       std::cmp_greater(ranges::RangeTable(keys, compare.space).last_move(range_of(compare)), compare.number))
     return false;
   if (compare.target == Target::UnchangedSince) return is_unchanged(space, compare, keys.work());
-  bool held = satisfies(Version{}, compare);
+  static const VersionPtr kMissing = Version::make({});
+  bool held = satisfies(*kMissing, compare);
   space.for_each_live(range_of(compare), [&](const VersionPtr& it) {
     held = satisfies(*it, compare);
     return held && keys.work().charge();
@@ -371,19 +373,19 @@ bool Reader::holds(const KeyCompare& compare) const {
 }
 
 KeyValue Reader::entry_of(const Version& version, bool with_value) const {
-  if (with_value) version.was_read = true;
-  KeyValue entry = past_entry(version, with_value ? version.value : Bytes());
+  if (with_value) version.mark_read();
+  KeyValue entry = past_entry(version, with_value ? version.value() : Bytes());
   entry.ttl_ms = ttl_of(version, now);
   return entry;
 }
 
-std::optional<KeyValue> Reader::sequence_entry(std::string_view space, const std::string& name) const {
+std::optional<KeyValue> Reader::sequence_entry(std::string_view space, std::string_view name) const {
   const auto place = space.empty() ? sequences.find(name) : machine::SequenceTable::Place::None;
   if (place == machine::SequenceTable::Place::None) return std::nullopt;
   const machine::SequenceView sequence = sequences[place];
   const Version* expiry = expiry_of(name, sequence.incarnation);
   const std::string value = std::to_string(sequence.current);
-  return KeyValue{.key = name,
+  return KeyValue{.key = std::string(name),
                   .value = Bytes(value),
                   .revision = sequence.revision,
                   .create_revision = sequence.incarnation,
@@ -394,7 +396,7 @@ std::optional<KeyValue> Reader::sequence_entry(std::string_view space, const std
 
 const Version* Reader::expiry_of(std::string_view name, std::uint64_t incarnation) const {
   const Version* expiry = keys.find(kSequenceExpiries, name);
-  return expiry != nullptr && expiry->value.view() == std::to_string(incarnation) ? expiry : nullptr;
+  return expiry != nullptr && expiry->view() == std::to_string(incarnation) ? expiry : nullptr;
 }
 
 SpaceReply Reader::describe(std::string_view space) const {

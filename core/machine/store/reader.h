@@ -30,7 +30,7 @@ struct Reader {
   /// The newest version of a key, with its remaining time to live.
   KeyValue entry_of(const Version& version, bool with_value = true) const;
   /// The sequence of that name in the form of a key, if there is one.
-  std::optional<KeyValue> sequence_entry(std::string_view space, const std::string& name) const;
+  std::optional<KeyValue> sequence_entry(std::string_view space, std::string_view name) const;
   /// The scheduled deletion of a sequence, if any.
   const Version* expiry_of(std::string_view name, std::uint64_t incarnation) const;
   SpaceReply describe(std::string_view space) const;

@@ -16,32 +16,36 @@ constexpr std::uint64_t kForgottenPerSweep = 16384;
 std::uint64_t kept_bytes(const Change& change) {
   constexpr std::uint64_t kKeptVersionBytes = 224;
   const auto of = [](const VersionPtr& it) {
-    return it ? kKeptVersionBytes + it->key.size() + it->value.size() : 0;
+    return it ? kKeptVersionBytes + it->key().size() + it->stored_size() : 0;
   };
   return of(change.current) + of(change.previous);
 }
 
 /// `value` begins with the version's value, or is empty. The copy is out of the cache's reach.
 VersionPtr with_value(const Version& version, Bytes value) {
-  Version copy = version;
+  VersionFields copy = version.fields();
   copy.borrowed_size = static_cast<std::uint32_t>(version.size());
+  copy.patch = {};
   copy.value = std::move(value);
-  return std::make_shared<const Version>(std::move(copy));
+  return Version::make(copy);
 }
 
 bool is_large(const VersionPtr& version) { return version && version->size() > kSmallValueBytesMax; }
 
-VersionPtr owning_copy(const Space& space, const VersionPtr& version) {
+/// A value with patches takes new memory and time, which is spent only while there is room.
+VersionPtr owning_copy(const Space& space, const VersionPtr& version, bool has_room) {
   if (!is_large(version)) return version;
-  const Bytes& value = space.holder_of(*version).value;
-  return with_value(*version, value.is_cold() ? Bytes() : value);
+  const Version& holder = space.holder_of(*version);
+  if (holder.is_cold()) return with_value(*version, {});
+  if (!space.needs_patches(*version)) return with_value(*version, holder.value());
+  return with_value(*version, has_room ? space.value_of(*version) : Bytes());
 }
 
 }  // namespace
 
 Bytes RecentHistory::value_of(const Version& kept) {
   PAWL_CHECK(!is_missing(kept));
-  return start_of(kept.value, kept.size());
+  return borrow_from(kept.value(), kept.size());
 }
 
 const RecentHistory::Tail* RecentHistory::find(std::string_view space) const {
@@ -83,8 +87,10 @@ void RecentHistory::on_drop(const Space& space, bool is_recent, ClusterTime now)
   const std::uint64_t revision = oldest.current->position.revision;
   if (revision <= space.head().first_read && revision != space.head().dropped_revision)
     tail.lost_timestamp = std::max(tail.lost_timestamp, oldest.current->timestamp);
+  const bool has_room = bytes_ < bytes_max_;
   tail.changes.push_back(
-      {{owning_copy(space, oldest.current), owning_copy(space, oldest.previous)}, tail.until});
+      {{owning_copy(space, oldest.current, has_room), owning_copy(space, oldest.previous, has_room)},
+       tail.until});
   const std::uint64_t bytes = kept_bytes(tail.changes.back().change);
   tail.bytes += bytes;
   bytes_ += bytes;
@@ -122,6 +128,7 @@ void RecentHistory::shrink(Tail& tail, std::uint64_t bytes_max) {
 }
 
 void RecentHistory::limit(ClusterTime now, std::uint64_t bytes_max) {
+  bytes_max_ = bytes_max;
   while (bytes_ > bytes_max) {
     Tail& largest =
         std::ranges::max_element(tails_, {}, [](const auto& it) { return it.second.bytes; })->second;

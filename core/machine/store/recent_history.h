@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -54,7 +55,7 @@ class RecentHistory {
   std::uint64_t bytes() const { return bytes_; }
   bool empty() const { return tails_.empty(); }
 
-  static bool is_missing(const Version& kept) { return kept.borrowed_size != 0 && kept.value.empty(); }
+  static bool is_missing(const Version& kept) { return kept.borrowed_size() != 0 && kept.stored_size() == 0; }
   /// The value must not be missing.
   static Bytes value_of(const Version& kept);
 
@@ -65,8 +66,10 @@ class RecentHistory {
 
   std::map<std::string, Tail, std::less<>> tails_;
   /// The floors before they rose, oldest first, each until its erased space is forgotten.
-  std::deque<std::pair<ClusterTime, std::uint64_t>> floors_;
+  std::list<std::pair<ClusterTime, std::uint64_t>> floors_;
   std::uint64_t bytes_ = 0;
+  /// As limit() was last told.
+  std::uint64_t bytes_max_ = UINT64_MAX;
   ClusterTime readers_until_;
   ClusterTime sweep_at_;
 };

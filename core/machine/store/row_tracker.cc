@@ -26,12 +26,12 @@ std::string space_row_key(const std::string& space) { return 's' + space + '\0';
 
 Digest digest_of_version(std::string_view space, const store::Version& it) {
   Hasher hasher = begin_hash(RowKind::KeyVersion);
-  hasher.add(space).add(it.key);
-  if (it.value.size() <= store::kSmallValueBytesMax) {
-    hasher.add(it.value.view());
+  hasher.add(space).add(it.key());
+  if (const auto& large = it.large_value()) {
+    const Digest value = store::value_digest(large->bytes);
+    hasher.add(std::uint64_t{large->bytes.size()}).add(value.high).add(value.low);
   } else {
-    const Digest value = store::value_digest(it.value);
-    hasher.add(std::uint64_t{it.value.size()}).add(value.high).add(value.low);
+    hasher.add(it.view());
   }
   hasher.add(it.position.revision);
   hasher.add(std::uint64_t{it.position.ordinal})
@@ -39,8 +39,11 @@ Digest digest_of_version(std::string_view space, const store::Version& it) {
       .add(it.create_revision)
       .add(it.count)
       .add(it.expires().ns);
-  if (it.moved_revision != 0) hasher.add(it.moved_revision);
-  if (it.borrowed_size != 0) hasher.add(std::string_view("borrowed")).add(std::uint64_t{it.borrowed_size});
+  if (it.moved_revision() != 0) hasher.add(it.moved_revision());
+  if (it.borrowed_size() != 0)
+    hasher.add(std::string_view("borrowed")).add(std::uint64_t{it.borrowed_size()});
+  if (const auto& [offset, bytes] = it.patch(); !bytes.empty())
+    hasher.add(std::string_view("patch")).add(std::uint64_t{offset}).add(bytes.view());
   if (it.session() != nullptr) add_to_hash(hasher, *it.session());
   return hasher.finish();
 }

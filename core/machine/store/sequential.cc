@@ -45,7 +45,7 @@ bool delete_counters(Writer& writer, const KeyRange& range) {
   for (const VersionPtr& counter : found) {
     PAWL_SOMETIMES("store.sequential-prefix-is-deleted");
     writer.keys.set_number_floor(std::max(writer.keys.number_floor(), number_at(counter.get(), 0)));
-    writer.keys.erase(kKeyCounters, counter->key, writer.timestamp);
+    writer.keys.erase(kKeyCounters, counter->key(), writer.timestamp);
   }
   return true;
 }

@@ -63,7 +63,7 @@ class Space {
   void for_each_live(const KeyRange& range, const auto& visit) const {
     for (auto place = live_.locate(range.start); const VersionPtr* it = live_.at(place);
          place = live_.after(place))
-      if ((!range.end.empty() && (*it)->key >= range.end) || !visit(*it)) return;
+      if ((!range.end.empty() && (*it)->key() >= range.end) || !visit(*it)) return;
   }
   /// Includes at least the keys that existed at the revision, which is not compacted. `visit` does its own
   /// charging.
@@ -77,6 +77,11 @@ class Space {
   Bytes value_of(const Version& version) const;
   /// The version that holds the bytes: itself, unless it borrows them.
   const Version& holder_of(const Version& version) const;
+  /// Whether the version's value is not just the start of its holder's.
+  bool needs_patches(const Version& version) const;
+  /// Whether the key's newest version may borrow its value from the next one, with a patch of this size. Now
+  /// and then it may not, so that a historical read takes about as long as a copy of the value.
+  bool may_borrow(const Version& newest, std::size_t patch_bytes) const;
   /// False while a restored version borrows from one that has not been restored.
   bool is_whole() const { return waiting_borrowers_ == 0; }
 
@@ -84,14 +89,16 @@ class Space {
   /// Beforehand, `count` only tells a write from a deletion.
   /// Changes with later revisions leave the history until restore_order(), so that a transaction across
   /// groups that commits late moves them once, not for each of its writes.
-  Change add(Version version);
+  const Change& add(NewVersion version);
   void restore_order();
-  /// The value written at this position begins with the previous one, which now borrows it. Returns the
-  /// previous version as it was and as it is. Call it within the entry of the write, in the order of the
-  /// writes.
-  std::pair<VersionPtr, VersionPtr> share_value(Position position);
+  /// The previous version now borrows from the value written at this position. Returns the previous version
+  /// as it was and as it is. Call it within the entry of the write, in the order of the writes.
+  std::pair<VersionPtr, VersionPtr> share_value(Position position, Patch patch);
+  /// The same ahead of the write, for a newest version that is uncommitted. Returns its value. The next call
+  /// must add the version from which it borrows.
+  Bytes take_value(const Version& newest, Patch patch);
   /// Adds a stored version, in the order of positions. None if the space cannot contain it.
-  std::optional<Change> restore(Version version);
+  std::optional<Change> restore(NewVersion version);
   /// Takes back the last add(), which returned this change.
   void undo(const Change& change);
   /// Removes the oldest change from the history.
@@ -101,7 +108,12 @@ class Space {
   using KeyPosition = std::pair<std::string, Position>;
 
   Change& change_at(Position position);
-  Change index(Version version, bool is_stored);
+  Change index(NewVersion version, bool is_stored);
+  static KeyPosition place_of(const Version& version) {
+    return {std::string(version.key()), version.position};
+  }
+  /// Call when the version has begun to borrow its value.
+  void note_borrower(const Version& version);
   void remove_landmark(const Version& version);
   /// Either may be null. Returns `former`.
   VersionPtr exchange_newest(const Version* former, VersionPtr next);
@@ -119,6 +131,8 @@ class Space {
   std::set<KeyPosition> landmarks_;
   /// The versions that lend their value to the one before them.
   std::map<KeyPosition, const Version*> holders_;
+  /// Of the versions that have one.
+  std::map<KeyPosition, Patch> patches_;
   std::uint64_t waiting_borrowers_ = 0;
   std::uint64_t payload_bytes_ = 0;
   std::uint64_t key_count_ = 0;

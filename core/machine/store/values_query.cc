@@ -1,5 +1,6 @@
 #include "core/machine/store/values_query.h"
 
+#include "core/base/bytes_pool.h"
 #include "core/base/marks.h"
 #include "core/machine/store/key_prefetch.h"
 #include "core/machine/store/writer.h"
@@ -31,13 +32,15 @@ Result<ValuesQueryReply> read_values(const Reader& reader, const ValuesQuery& qu
   std::size_t count = 0;
   for_each_key(query, [&](std::string_view) { ++count; });
   ValuesQueryReply reply{.values = std::vector<Bytes>(count), .found = std::string(count, '\0')};
+  BytesPool pool;
   std::string_view rest = query.keys;
   for (std::size_t at = 0; at < count; ++at) {
     if (at % KeyPrefetch::kKeysMax == 0) prefetch_next_keys(reader.keys, rest);
     const std::string_view key = unpack_key(rest);
     if (const Version* version = space.live_keys().find(key)) {
-      version->was_read = true;
-      reply.values[at] = version->value;
+      version->mark_read();
+      reply.values[at] =
+          version->large_value() ? version->value() : pool.copy(version->view(), count - at - 1);
     } else if (const auto place = reader.sequences.find(key); place != machine::SequenceTable::Place::None) {
       PAWL_SOMETIMES("store.values-query-finds-a-sequence");
       reply.values[at] = Bytes(std::to_string(reader.sequences[place].current));

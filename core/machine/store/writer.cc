@@ -23,8 +23,8 @@ namespace {
 const tunable::Limit kRangeDeletionsMax({"limit.deletions-per-range", 100'000, 1, 4});
 constexpr std::uint64_t kTtlMsMax = 3'155'760'000'000;
 
-std::unexpected<Error> failure(ErrorCode code, std::string detail) {
-  return std::unexpected(Error{code, std::move(detail)});
+std::unexpected<Error> failure(ErrorCode code, std::string detail, ErrorReason reason = ErrorReason::None) {
+  return std::unexpected(Error{.code = code, .detail = std::move(detail), .reason = reason});
 }
 
 std::unexpected<Error> is_a_sequence() { return failure(ErrorCode::WrongType, machine::kNameIsSequence); }
@@ -32,7 +32,7 @@ std::unexpected<Error> is_a_sequence() { return failure(ErrorCode::WrongType, ma
 /// The name that an operation writes to, and the reply so far.
 class KeyUpdate {
  public:
-  KeyUpdate(Writer& writer, const std::string& space, const std::string& key)
+  KeyUpdate(Writer& writer, std::string_view space, std::string_view key)
       : writer_(writer), space_(space), key_(key), current_(writer.keys.find(space, key)) {
     if (current_ == nullptr) sequence_ = writer.reader.sequence_entry(space, key);
     reply_.existed = current_ != nullptr || sequence_;
@@ -41,9 +41,7 @@ class KeyUpdate {
 
   const Version* current() const { return current_; }
   const std::optional<KeyValue>& sequence() const { return sequence_; }
-  std::shared_ptr<const Lifetime> lifetime() const {
-    return current_ == nullptr ? nullptr : current_->lifetime;
-  }
+  Lifetime lifetime() const { return current_ == nullptr ? Lifetime{} : current_->lifetime(); }
   WriteReply& reply() { return reply_; }
 
   void include_previous() {
@@ -53,26 +51,36 @@ class KeyUpdate {
   bool matches(const std::optional<std::uint64_t>& revision, const std::optional<Bytes>& value) const {
     const bool is_own =
         current_ != nullptr && spans_groups(space_) && current_->timestamp == writer_.timestamp;
-    if (revision && is_own) return revision == writer_.own_revision && (!value || current_->value == *value);
+    if (revision && is_own)
+      return revision == writer_.own_revision && (!value || current_->view() == value->view());
     if (revision && *revision != (current_ == nullptr ? 0 : current_->revision())) return false;
-    return !value || (current_ != nullptr && current_->value == *value);
+    return !value || (current_ != nullptr && current_->view() == value->view());
   }
 
-  WriteReply put(Bytes value, std::shared_ptr<const Lifetime> lifetime) {
-    reply_.revision = writer_.keys.put(space_, {.key = key_,
-                                                .value = std::move(value),
-                                                .timestamp = writer_.timestamp,
-                                                .lifetime = std::move(lifetime)});
+  /// The value is Bytes or a view.
+  WriteReply&& put(const auto& value, const Lifetime& lifetime) {
+    NewVersion version = Version::make(key_, value, lifetime);
+    version->timestamp = writer_.timestamp;
+    version->count = 1;
+    reply_.revision = writer_.keys.add(space_, std::move(version));
     return applied();
   }
 
-  /// The value begins with the current one.
-  WriteReply put_extended(Bytes value, std::shared_ptr<const Lifetime> lifetime) {
-    const bool is_shared =
-        writer_.level >= kCleanupLevel && current_ != nullptr && current_->size() > kSmallValueBytesMax;
-    WriteReply reply = put(std::move(value), std::move(lifetime));
-    if (is_shared) writer_.keys.note_shared_value(space_, key_);
-    return reply;
+  /// Puts the current value with `part` written at the offset. Of a large value, the history keeps only the
+  /// bytes that this replaces.
+  WriteReply&& rewrite(std::size_t offset, std::string_view part, const Lifetime& lifetime) {
+    KeyTable& keys = writer_.keys;
+    std::optional<Patch> patch = patch_for(offset, part.size());
+    // One transaction may rewrite a value many times, so its own versions do not wait for its end.
+    const bool shares_now = patch && current_->is_uncommitted;
+    PAWL_SOMETIMES("store.transaction-rewrites-its-own-value", shares_now);
+    Bytes value;
+    if (current_ != nullptr)
+      value = shares_now ? keys.take_value(space_, *current_, *patch) : current_->value();
+    value.write(offset, part);
+    put(value, lifetime);
+    if (patch && !shares_now) keys.note_shared_value(space_, key_, *std::move(patch));
+    return std::move(reply_);
   }
 
   WriteReply erase() {
@@ -85,10 +93,10 @@ class KeyUpdate {
   /// Of the sequence; zero cancels it.
   WriteReply schedule_deletion(ClusterTime expires) {
     if (expires.ns != 0) {
-      writer_.keys.put(kSequenceExpiries, {.key = key_,
+      writer_.keys.put(kSequenceExpiries, {.key = std::string(key_),
                                            .value = Bytes(std::to_string(sequence_->create_revision)),
                                            .timestamp = writer_.timestamp,
-                                           .lifetime = Lifetime{expires}.share()});
+                                           .lifetime = {expires}});
     } else if (writer_.keys.find(kSequenceExpiries, key_) != nullptr) {
       writer_.keys.erase(kSequenceExpiries, key_, writer_.timestamp);
     }
@@ -96,7 +104,17 @@ class KeyUpdate {
   }
 
  private:
-  WriteReply applied() {
+  /// None if the current version keeps its whole value.
+  std::optional<Patch> patch_for(std::size_t offset, std::size_t size) const {
+    if (current_ == nullptr || !current_->large_value() || writer_.level < kCleanupLevel) return std::nullopt;
+    const std::size_t replaced = std::min(size, current_->size() - std::min(offset, current_->size()));
+    if (replaced != 0 && writer_.level < kUndoLevel) return std::nullopt;
+    if (!writer_.keys.space(space_).may_borrow(*current_, replaced)) return std::nullopt;
+    if (replaced == 0) return Patch{};
+    return Patch{static_cast<std::uint32_t>(offset), Bytes(current_->view().substr(offset, replaced))};
+  }
+
+  WriteReply&& applied() {
     writer_.keys.advance_clock(writer_.timestamp);
     reply_.applied = true;
     reply_.timestamp = writer_.timestamp;
@@ -104,8 +122,8 @@ class KeyUpdate {
   }
 
   Writer& writer_;
-  const std::string& space_;
-  const std::string& key_;
+  std::string_view space_;
+  std::string_view key_;
   const Version* current_;
   std::optional<KeyValue> sequence_;
   WriteReply reply_;
@@ -149,9 +167,8 @@ Result<WriteReply> execute(Writer& writer, const SetKeyRequest& set) {
   if (has_wrong_presence || !update.matches(set.if_revision, set.if_value)) return update.reply();
   if (set.keep_value && update.current() == nullptr) return failure(ErrorCode::NotFound, "no such key");
   if (lifetime->expires.ns < 0) return update.erase();
-  auto kept = set.keep_ttl ? update.lifetime() : lifetime->share();
-  return set.keep_value ? update.put_extended(update.current()->value, std::move(kept))
-                        : update.put(set.value, std::move(kept));
+  const Lifetime& kept = set.keep_ttl ? update.lifetime() : *lifetime;
+  return set.keep_value ? update.rewrite(0, {}, kept) : update.put(set.value, kept);
 }
 
 Result<WriteReply> execute(Writer& writer, const DeleteKeyRequest& request) {
@@ -178,31 +195,34 @@ Result<WriteReply> execute(Writer& writer, const ExtendKeyRequest& extend) {
   const Version* timed = update.sequence()
                              ? writer.reader.expiry_of(extend.key, update.sequence()->create_revision)
                              : update.current();
-  Lifetime lifetime = timed != nullptr && timed->lifetime ? *timed->lifetime : Lifetime{};
+  Lifetime lifetime = timed != nullptr ? timed->lifetime() : Lifetime{};
   const ClusterTime before =
       std::exchange(lifetime.expires, expiry_time(writer, extend.ttl_ms, extend.expire_at_ms));
   if (!update.reply().existed || !allows_expiry(extend, before, lifetime.expires)) return update.reply();
   if (lifetime.expires.ns < 0) return update.erase();
   if (update.current() == nullptr) return update.schedule_deletion(lifetime.expires);
-  return update.put_extended(update.current()->value, lifetime.share());
+  return update.rewrite(0, {}, lifetime);
 }
 
 Result<std::string> sum_of(const Bytes& value, const IncrementKeyRequest& increment) {
   if (increment.fractional) {
     if (auto sum = add_decimals(value.view(), increment.delta)) return *std::move(sum);
-    if (!add_decimals(value.view(), "0")) return failure(ErrorCode::WrongType, "value is not a valid float");
+    if (!add_decimals(value.view(), "0"))
+      return failure(ErrorCode::WrongType, "value is not a valid float", ErrorReason::NotADecimal);
   } else {
     auto sum = parse_integer(value);
-    if (!sum) return failure(ErrorCode::WrongType, "value is not an integer or out of range");
+    if (!sum)
+      return failure(ErrorCode::WrongType, "value is not an integer or out of range",
+                     ErrorReason::NotAnInteger);
     if (!__builtin_add_overflow(*sum, *parse_integer(increment.delta), &*sum)) return std::to_string(*sum);
   }
-  return failure(ErrorCode::Exhausted, "increment or decrement would overflow");
+  return failure(ErrorCode::Exhausted, "increment or decrement would overflow", ErrorReason::Overflow);
 }
 
 Result<WriteReply> execute(Writer& writer, const IncrementKeyRequest& increment) {
   KeyUpdate update(writer, increment.space, increment.key);
   if (update.sequence()) return is_a_sequence();
-  const auto sum = sum_of(update.current() == nullptr ? Bytes("0") : update.current()->value, increment);
+  const auto sum = sum_of(update.current() == nullptr ? Bytes("0") : update.current()->value(), increment);
   if (!sum) return std::unexpected(sum.error());
   update.reply().number = *sum;
   return update.put(Bytes(*sum), update.lifetime());
@@ -211,18 +231,16 @@ Result<WriteReply> execute(Writer& writer, const IncrementKeyRequest& increment)
 Result<WriteReply> execute(Writer& writer, const AppendKeyRequest& append) {
   KeyUpdate update(writer, append.space, append.key);
   if (update.sequence()) return is_a_sequence();
-  std::string value(update.current() == nullptr ? "" : update.current()->value.view());
-  const std::size_t offset = append.offset.value_or(value.size());
-  update.reply().size = value.size();
+  const std::size_t size = update.current() == nullptr ? 0 : update.current()->size();
+  const std::size_t offset = append.offset.value_or(size);
+  update.reply().size = size;
   if (append.offset && append.value.empty()) return update.reply();
   if (offset + append.value.size() > kValueBytesMax)
     return failure(ErrorCode::Exhausted,
-                   "the value would exceed the maximum of " + std::to_string(kValueBytesMax) + " bytes");
-  const bool keeps_start = offset >= value.size();
-  value.resize(std::max(value.size(), offset));
-  update.reply().size = value.replace(offset, append.value.size(), append.value.view()).size();
-  return keeps_start ? update.put_extended(Bytes(value), update.lifetime())
-                     : update.put(Bytes(value), update.lifetime());
+                   "the value would exceed the maximum of " + std::to_string(kValueBytesMax) + " bytes",
+                   ErrorReason::ValueTooLong);
+  update.reply().size = std::max(size, offset + append.value.size());
+  return update.rewrite(offset, append.value.view(), update.lifetime());
 }
 
 void compare_with_history(std::span<const Version* const> deleted, std::uint64_t limit,
@@ -259,7 +277,7 @@ Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& reque
     return std::unexpected(response_too_large());
   }
   for (const Version* version : found) {
-    reply.revision = writer.keys.erase(request.space, version->key, writer.timestamp);
+    reply.revision = writer.keys.erase(request.space, version->key(), writer.timestamp);
     reply.timestamp = writer.timestamp;
   }
   return reply;
@@ -326,6 +344,14 @@ machine::Outcome Writer::write(const Step& step) {
   return std::visit(dispatch, step.value);
 }
 
+machine::Outcome Writer::write(const machine::PlainSet& set) {
+  if (is_refused_by_import(keys, set)) return std::unexpected(import_in_progress(set.space));
+  KeyUpdate update(*this, set.space, set.key);
+  if (update.sequence()) return is_a_sequence();
+  return machine::StoreResult{
+      std::make_shared<const StepResult>(update.put(set.value, {expiry_time(*this, set.ttl_ms, 0)}))};
+}
+
 machine::Outcome Writer::add_to_key(const machine::SequenceReserve& reserve) {
   const auto reply =
       execute(*this, IncrementKeyRequest{.key = reserve.name, .delta = std::to_string(reserve.count)});
@@ -344,8 +370,10 @@ void Writer::expire(const KeyName& name) {
 }
 
 Error too_many_deletions() {
-  return {ErrorCode::Exhausted,
-          "nothing was deleted: the range has more than 100000 keys in one group; delete smaller ranges"};
+  return {.code = ErrorCode::Exhausted,
+          .detail =
+              "nothing was deleted: the range has more than 100000 keys in one group; delete smaller ranges",
+          .reason = ErrorReason::TooManyDeletions};
 }
 
 Error history_exceeded(const DeleteRangeReply& reply) {

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "core/base/feature_level.h"
+#include "core/machine/request_batch.h"
 #include "core/machine/store/reader.h"
 
 namespace pawl::store {
@@ -34,6 +35,8 @@ struct Writer {
 
   /// Also runs reads, as the steps of a transaction need.
   machine::Outcome write(const Step& step);
+  /// The same as a SetKeyRequest with these fields.
+  machine::Outcome write(const machine::PlainSet& set);
   /// Redis INCRBY on an existing key, answered like one on a sequence.
   machine::Outcome add_to_key(const machine::SequenceReserve& reserve);
   /// Deletes a key whose time to live or session has ended.

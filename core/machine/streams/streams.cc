@@ -51,13 +51,13 @@ void erase_stream_keys(Writer& writer, const std::vector<const Version*>& versio
   for (const Version* version : versions) {
     if (is_doomed(writer)) return;
     PAWL_CHECK(version->count != 0);
-    writer.keys.erase(kStreamSpace, version->key, writer.timestamp);
+    writer.keys.erase(kStreamSpace, version->key(), writer.timestamp);
   }
 }
 
 StreamSettings settings_in(const Version& version) {
-  return {version.key, static_cast<std::uint32_t>(number_at(&version, 0)), number_at(&version, 1),
-          number_at(&version, 2)};
+  return {std::string(version.key()), static_cast<std::uint32_t>(number_at(&version, 0)),
+          number_at(&version, 1), number_at(&version, 2)};
 }
 
 /// Fails unless the stream has the partition.
@@ -115,7 +115,7 @@ class StreamPartition {
   void for_each_batch(std::uint64_t offset, const auto& visit) const {
     for_each_stream_key(
         keys_, {name_ + 'b' + encode_numbers({offset + 1}), name_ + 'c'}, [&](const Version& it) {
-          const std::string_view numbers = std::string_view(it.key).substr(name_.size() + 1);
+          const std::string_view numbers = std::string_view(it.key()).substr(name_.size() + 1);
           return visit(Batch{number_at(numbers, 0), number_at(numbers, 1), number_at(numbers, 2), it});
         });
   }
@@ -178,7 +178,7 @@ Result<DeleteStreamReply> execute(Writer& writer, const DeleteStreamRequest& req
                       [&](const Version& it) {
                         if (is_doomed(writer)) return false;
                         found.push_back(&it);
-                        return !it.key.contains("}b") || ++batches <= kBatchDeletionsMax.value();
+                        return !it.key().contains("}b") || ++batches <= kBatchDeletionsMax.value();
                       });
   if (kBatchDeletionsMax.is_exceeded_by(batches))
     return std::unexpected(
@@ -209,7 +209,7 @@ Result<AppendStreamReply> execute(Writer& writer, const AppendStreamRequest& app
                   {.key = partition.name() + 'b' + encode_numbers({first + count, first, bytes_before}),
                    .value = append.batch,
                    .timestamp = writer.timestamp,
-                   .lifetime = lifetime.share()});
+                   .lifetime = lifetime});
   put_numbers(writer, partition.name(), {first + count, bytes_before + append.batch.size()});
   if (settings->retention_bytes != 0) limit_size(writer, partition, settings->retention_bytes);
   PAWL_SOMETIMES("stream.append-is-prepared", writer.timestamp == kPendingTimestamp);
@@ -255,7 +255,7 @@ Result<ListStreamsReply> execute(const Reader& reader, const ListStreamsRequest&
   // Stream names sort before the tags.
   for_each_stream_key(reader.keys, range_of(list.prefix, list.start, "{"), [&](const Version& it) {
     if (kStreamsPerPage.is_reached_by(page.streams.size()))
-      page.next = it.key;
+      page.next = it.key();
     else
       page.streams.push_back(settings_in(it));
     return page.next.empty();
@@ -295,10 +295,10 @@ Result<ReadStreamReply> execute(const Reader& reader, const ReadStreamRequest& r
   ReadStreamReply page{.next_offset = from, .state = state, .stream_id = stream_id(reader.keys, read.stream)};
   std::size_t bytes = 0;
   partition.for_each_batch(from, [&](const StreamPartition::Batch& it) {
-    bytes += it.version.value.size();
+    bytes += it.version.stored_size();
     if (!page.batches.empty() && kPageBytes.is_exceeded_by(bytes)) return false;
     PAWL_SOMETIMES("stream.read-begins-inside-a-batch", it.first < from);
-    page.batches.push_back({it.first, page.next_offset - it.first, it.version.timestamp, it.version.value});
+    page.batches.push_back({it.first, page.next_offset - it.first, it.version.timestamp, it.version.value()});
     page.next_offset = std::min(it.end, until);
     return page.next_offset < until;
   });

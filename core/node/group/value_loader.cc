@@ -29,7 +29,8 @@ std::vector<CachedValue> evictable_values(const machine::RowChanges& changes) {
   for (const store::VersionChanges& it : changes.versions())
     for (const auto& [position, version] : it.added)
       if (store::evictable_bytes(it.space, *version) != 0)
-        values.push_back({version, store::version_row_key(it.space, position), version->value.size()});
+        values.push_back(
+            {version->large_value(), store::version_row_key(it.space, position), version->size()});
   return values;
 }
 
@@ -134,7 +135,9 @@ void ValueLoader::on_values_read(const ValuesRead& input, StepContext& ctx) {
   for (; served_by_read_ > 0; --served_by_read_, parked_.pop_front()) {
     auto& [waiter, outcome] = parked_.front();
     replace_payloads(outcome, [&](Bytes& value) {
-      if (value.is_cold()) value = store::start_of(loads.at(store::cold_part(value).row).value, value.size());
+      if (!value.is_cold()) return;
+      const store::ColdValue& cold = store::cold_part(value);
+      value = store::borrow_from(loads.at(cold.row).value, value.size(), cold.patches);
     });
     ctx.respond(waiter, std::move(outcome));
   }
@@ -142,13 +145,13 @@ void ValueLoader::on_values_read(const ValuesRead& input, StepContext& ctx) {
 
 void ValueLoader::put_in_cache(const Load& load, StepContext& ctx) {
   const store::ColdValue& cold = store::cold_part(load.cold);
-  const store::VersionPtr version = cold.owner.lock();
-  PAWL_SOMETIMES("cache.compaction-overtakes-a-load", !version);
-  if (!version || !version->value.is_cold()) return;
-  version->value = load.value;
+  const std::shared_ptr<store::LargeValue> owner = cold.owner.lock();
+  PAWL_SOMETIMES("cache.compaction-overtakes-a-load", !owner);
+  if (!owner || !owner->bytes.is_cold()) return;
+  owner->bytes = load.value;
   // Only a second read makes it hot, so that a scan does not displace the hot values.
-  version->was_read = false;
-  ctx.effects.cached.push_back({version, cold.row, load.value.size()});
+  owner->was_read = false;
+  ctx.effects.cached.push_back({owner, cold.row, load.value.size()});
 }
 
 void ValueLoader::on_persisted(PersistSeq seq) {

@@ -21,6 +21,19 @@ bool is_key_refusal(ErrorCode code) {
   return code == ErrorCode::KeyExpired || code == ErrorCode::KeyFromFuture || code == ErrorCode::KeysFull;
 }
 
+/// How far the clock is behind the timestamp of a write; 0 if nothing was written.
+Duration lag_behind(const machine::Answer& answer, WallTime clock) {
+  std::uint64_t timestamp = 0;
+  const auto add = [&](const auto& it) {
+    if (const auto* write = store::reply_as<store::WriteReply>(it))
+      timestamp = std::max(timestamp, write->timestamp);
+  };
+  add(answer);
+  if (const auto* done = std::get_if<machine::Transacted>(&answer)) std::ranges::for_each(done->answers, add);
+  const std::int64_t latest = static_cast<std::int64_t>(std::min<std::uint64_t>(timestamp, INT64_MAX / 1000));
+  return std::max(WallTime{microseconds(latest).ns} - clock, Duration{});
+}
+
 machine::Outcome unknown_outcome() { return std::unexpected(Error{ErrorCode::TimedOut, ""}); }
 
 }  // namespace
@@ -38,8 +51,9 @@ Task<machine::Outcome> Context::read_replica(machine::Query query) {
 }
 
 Task<machine::Outcome> Context::write(machine::Operation operation) {
-  return submit(
-      machine::Request{client::make_request_key(backend.loop.wall(), backend.choices), std::move(operation)});
+  const auto make_key = backend.level >= kUndoLevel ? client::make_port_key : client::make_request_key;
+  return submit(machine::Request{make_key(backend.loop.wall() + backend.clock_lag, backend.choices),
+                                 std::move(operation)});
 }
 
 Task<machine::Outcome> Context::write_repeatable(machine::Operation operation) {
@@ -50,6 +64,7 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
   const Instant start = backend.loop.monotonic();
   bool is_in_doubt = false;
   bool is_safe_to_repeat = true;
+  bool had_expired_key = false;
   const CallerPtr caller =
       call == nullptr
           ? nullptr
@@ -61,6 +76,9 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
                                      start + timeout, caller);
     Answered answered = co_await completion.get();
     group_count = std::max(group_count, answered.groups);
+    backend.level = answered.level;
+    if (answered.outcome && had_expired_key)
+      backend.clock_lag = lag_behind(*answered.outcome, backend.loop.wall());
     if (answered.outcome) co_return std::move(answered.outcome);
 
     const ErrorCode code = answered.outcome.error().code;
@@ -68,6 +86,8 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
       // A wrong clock on this node must not stop its writes.
       if (is_in_doubt || !std::exchange(is_safe_to_repeat, false)) break;
       request->key.reset();
+      had_expired_key = code == ErrorCode::KeyExpired;
+      if (code == ErrorCode::KeyFromFuture) backend.clock_lag = {};
       continue;
     }
     if (certainty(code) == Certainty::MayHaveHappened) {

@@ -40,6 +40,12 @@ bool KeyAnswer::answer(const machine::Outcome& outcome, const Single& single, As
   return true;
 }
 
+bool SetAnswer::answer(const machine::Outcome& outcome, const Single& /*single*/, Asks& /*asks*/,
+                       std::string& out) {
+  outcome ? add_simple(out, "OK") : add_key_error(out, outcome.error());
+  return true;
+}
+
 void add_get_outcome(std::string& out, const machine::Outcome& outcome, Protocol protocol) {
   if (!outcome) return add_outcome(out, Shape::CurrentOrNil, outcome, protocol);
   with_step_answers(*outcome, [&](std::span<const machine::StepAnswer> answers) {

@@ -24,6 +24,12 @@ class KeyAnswer final : public Continuation {
   std::string error_for_sequence_;
 };
 
+/// For a SET without options. It has no state, so all commands share one.
+class SetAnswer final : public Continuation {
+ public:
+  bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
+};
+
 /// The reply to GET at either feature level, whether it was a query or the only step of a transaction.
 void add_get_outcome(std::string& out, const machine::Outcome& outcome, Protocol protocol);
 

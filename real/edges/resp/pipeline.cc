@@ -4,6 +4,7 @@
 
 #include "core/machine/commit/footprint.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/request_batch.h"
 #include "core/machine/roots.h"
 #include "core/machine/store/operations.h"
 #include "real/edges/resp/key_answer.h"
@@ -150,6 +151,12 @@ bool Pipeline::run_look(std::string_view name) {
   shared_generation_ = group ? asks_.shared_gets().generation() : 0;
   add_pending(*kind, bytes);
   return true;
+}
+
+bool Pipeline::run_set(const machine::PlainSet& set) {
+  static const std::shared_ptr<Continuation> kAnswer = std::make_shared<SetAnswer>();
+  node::Ask content = machine::request_of(set);
+  return submit(content, kAnswer);
 }
 
 bool Pipeline::ask(KeyCommand command) {

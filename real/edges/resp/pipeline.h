@@ -18,6 +18,10 @@
 #include "real/redis/key_command.h"
 #include "real/redis/sequence_command.h"
 
+namespace pawl::machine {
+struct PlainSet;
+}
+
 namespace pawl::real::resp {
 
 struct SubmitOptions {
@@ -48,6 +52,8 @@ class Pipeline {
   /// is_sequence_name(name), and `by` from 1 to kCombinedCountMax.
   bool run_increment(std::string_view name, std::int64_t by);
   bool run_look(std::string_view name);
+  /// SET without options, which needs no plan.
+  bool run_set(const machine::PlainSet& set);
   bool ask(SequenceCommand command);
   bool ask(KeyCommand command);
   /// Moves from `content` unless it returns false.

@@ -116,7 +116,7 @@ std::optional<std::size_t> Server::value_size(std::string_view space, std::strin
   // Small values need no room in the window, and this lookup could not overlap its cache misses with others.
   if (group.machine().keys().usage().evictable_bytes == 0) return 0;
   const store::Version* version = group.machine().keys().find(space, key);
-  return version == nullptr ? 0 : version->value.size();
+  return version == nullptr ? 0 : version->stored_size();
 }
 
 bool Server::reads_at_once(GroupId group, std::string_view key) const {
@@ -126,7 +126,7 @@ bool Server::reads_at_once(GroupId group, std::string_view key) const {
   if (state.ledger().has_holds() && state.hold_before(value_read(key)) != 0) return false;
   if (state.keys().usage().evictable_bytes == 0) return true;
   const store::Version* version = state.keys().find("", key);
-  return version == nullptr || !version->value.is_cold();
+  return version == nullptr || !version->is_cold();
 }
 
 void Server::work(Connection::Line& line, Instant until) {

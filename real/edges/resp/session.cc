@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/machine/request_batch.h"
 #include "real/edges/resp/client_command.h"
 #include "real/edges/resp/connection_commands.h"
 #include "real/edges/resp/slowlog_command.h"
@@ -192,6 +193,9 @@ bool Session::refuse_without_store(const CommandFacts& facts) {
 
 bool Session::run_key_command(const Command& command, const CommandFacts& facts) {
   if (!asks_.has_store()) return refuse_without_store(facts);
+  if (facts.name == "set" && command.size() == 3 && !transactions_.is_open())
+    return pipeline_.run_set(
+        {.space = responder_->database().space(), .key = command[1], .value = command[2]});
   auto read = read_key_command(facts, command.arguments(),
                                {asks_.on_missing(), asks_.incr_creates_key(), responder_->database()});
   if (!read) return transactions_.complain(read.error());

@@ -41,7 +41,7 @@ EntryForecast::EntryForecast(const machine::StateMachine& state, const Command* 
     if (const machine::Outcome found = state.query(machine::SequenceGet{it->name}))
       sequence_ = std::get<machine::Found>(*found).sequence;
   request_ = std::move(request);
-  if (const store::Version* version = target()) key_ = *version;
+  if (const store::Version* version = target()) key_ = version->copy();
 }
 
 void EntryForecast::check(LogIndex index, Findings& findings) const {
@@ -74,7 +74,8 @@ std::string EntryForecast::check_quota() const {
     return "a full quota would admit it, but it has added data";
   const store::Version* after = target();
   const bool is_plain_overwrite = key_ && after != nullptr && after->count == key_->count + 1 &&
-                                  after->size() <= key_->size() && (!after->lifetime || key_->lifetime);
+                                  after->size() <= key_->size() &&
+                                  (!after->has_lifetime() || key_->has_lifetime());
   if (is_plain_overwrite && !fits_full_quota_)
     return "a full quota would refuse it, but it has added nothing";
   if (request_->key && state_.answered().remembers(*request_) &&

@@ -35,7 +35,7 @@ class EntryForecast {
   bool fits_full_quota_ = false;
   std::uint64_t key_bytes_ = 0;
   /// The key that the request writes, and the sequence that it deletes, as they were.
-  std::optional<store::Version> key_;
+  store::VersionPtr key_;
   std::optional<machine::Sequence> sequence_;
 };
 

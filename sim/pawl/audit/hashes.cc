@@ -79,16 +79,25 @@ class Variations {
   }
   void vary(machine::StoreRow& row) {
     if (!row.version) return;
-    const auto copy = std::make_shared<store::Version>(*row.version);
-    row.version = copy;
-    store::Version& it = *copy;
-    each(row.space, it.key, it.position.revision, it.position.ordinal, it.timestamp, it.create_revision,
-         it.count, it.moved_revision, it.borrowed_size);
-    try_value(it.value, Bytes(std::string(it.value.size(), '?') + (it.value.empty() ? "?" : "")));
-    store::Lifetime lifetime = it.lifetime ? *it.lifetime : store::Lifetime{};
-    try_value(it.lifetime, store::Lifetime{lifetime.expires + Duration{1}, lifetime.session}.share());
-    lifetime.session = machine::Guard{"other", 1};
-    try_value(it.lifetime, lifetime.share());
+    vary(row.space);
+    const auto with = [&](const auto& change) {
+      store::VersionFields fields = row.version->fields();
+      change(fields);
+      try_value(row.version, store::VersionPtr(store::Version::make(fields)));
+    };
+    using Fields = store::VersionFields;
+    for (const auto number :
+         {&Fields::timestamp, &Fields::create_revision, &Fields::count, &Fields::moved_revision})
+      with([&](Fields& it) { it.*number ^= 1U; });
+    with([](Fields& it) { it.key += 'x'; });
+    with([](Fields& it) { it.position.revision ^= 1U; });
+    with([](Fields& it) { it.position.ordinal ^= 1U; });
+    with([](Fields& it) { it.borrowed_size ^= 1U; });
+    with([](Fields& it) { it.value = Bytes(std::string(std::max<std::size_t>(it.value.size(), 1), '?')); });
+    with([](Fields& it) { it.lifetime.expires.ns += 1; });
+    with([](Fields& it) { it.lifetime.session = machine::Guard{"other", 1}; });
+    with([](Fields& it) { it.patch.bytes.write(it.patch.bytes.size(), "x"); });
+    if (!row.version->patch().bytes.empty()) with([](Fields& it) { it.patch.offset ^= 1U; });
   }
 
   // Responses. No record holds a listing.

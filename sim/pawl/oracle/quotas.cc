@@ -47,9 +47,9 @@ bool is_growing_set(const machine::Request& request, const machine::StateMachine
   const store::Version* before = set->sequential ? nullptr : state.keys().find(set->space, set->key);
   if (before == nullptr || state.keys().space(set->space).head().manual) return true;
   const bool gets_lifetime = set->ttl_ms != 0 || set->expire_at_ms != 0 || set->session;
-  const std::size_t size = set->keep_value ? before->value.size() : set->value.size();
-  if (set->keep_ttl || gets_lifetime == (before->lifetime != nullptr)) return size > before->value.size();
-  return gets_lifetime && size >= before->value.size();
+  const std::size_t size = set->keep_value ? before->stored_size() : set->value.size();
+  if (set->keep_ttl || gets_lifetime == before->has_lifetime()) return size > before->stored_size();
+  return gets_lifetime && size >= before->stored_size();
 }
 
 bool may_add_sequence(const machine::Operation& operation) { return !makes(operation).empty(); }

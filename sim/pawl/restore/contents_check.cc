@@ -80,7 +80,7 @@ class ContentsCheck {
       return (is_ranged ? expiry.at.ns != 0 : expiry.is_due(time_of(group))) ||
              (entry.session &&
               node_.machine(group).locks().find({entry.session->lock, entry.session->token}) == nullptr);
-    return found->value == entry.value && found->revision() == entry.revision &&
+    return found->value() == entry.value && found->revision() == entry.revision &&
            found->create_revision == entry.create_revision && found->count == entry.version &&
            (found->session() != nullptr) == entry.session.has_value() &&
            (is_ranged ? (found->expires().ns == 0) == (expiry.at.ns == 0) : found->expires() == expiry.at);
@@ -96,8 +96,8 @@ class ContentsCheck {
     for (GroupId group; group < group_count(); group = group.next())
       for (const std::string& space : spaces)
         node_.machine(group).keys().space(space).for_each_live({}, [&](const store::VersionPtr& it) {
-          if (std::exchange(keys[{space, it->key}], it.get()) != nullptr)
-            fail(fmt::format("a key is in two groups: {:?}", it->key));
+          if (std::exchange(keys[{space, std::string(it->key())}], it.get()) != nullptr)
+            fail(fmt::format("a key is in two groups: {:?}", it->key()));
           return true;
         });
     for (const auto& [name, found] : keys)

@@ -272,7 +272,7 @@ class Disasters {
                       [&](const raft::Entry& it) { return !book.is_committed({it.term, it.index}); });
       for (machine::StoreRow& row : boot.state.store)
         if (row.version && store::evictable_bytes(row.space, *row.version) != 0 &&
-            values_.set_aside(row.version->value))
+            values_.set_aside(row.version->value()))
           row = store::evicted(row);
       survivor.groups.push_back(
           recovery::group_copy(std::move(boot), survivor.member, me_.run().options.raft.members));

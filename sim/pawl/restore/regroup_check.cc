@@ -139,9 +139,9 @@ class RegroupingCheck {
     const auto revisions = space == store::kStreamSpace
                                ? std::pair<std::uint64_t, std::uint64_t>()
                                : std::pair(version.revision(), version.create_revision);
-    return std::tuple(version.value, revisions, version.written_at(), version.count,
+    return std::tuple(version.value(), revisions, version.written_at(), version.count,
                       version.expires().ns == 0 ? Duration{INT64_MIN} : version.expires() - now,
-                      version.lifetime ? version.lifetime->session : std::nullopt);
+                      version.lifetime().session);
   }
 
   void check_store_row(const machine::StoreRow& row, GroupId old_group) {
@@ -155,19 +155,20 @@ class RegroupingCheck {
       return;
     }
     const store::Version& was = *row.version;
-    if (old.find(row.space, was.key) != &was || row.space.ends_with(store::kRangeTableSuffix)) return;
-    for (const GroupId group : new_groups_of_key(row.space, was.key)) {
+    const std::string key(was.key());
+    if (old.find(row.space, key) != &was || row.space.ends_with(store::kRangeTableSuffix)) return;
+    for (const GroupId group : new_groups_of_key(row.space, key)) {
       const store::KeyTable& keys = after_.machine(group).keys();
-      const store::Version* found = keys.find(row.space, was.key);
+      const store::Version* found = keys.find(row.space, key);
       // Groups that lost different writes can have different streams of one name.
-      const bool is_newer_stream = row.space == store::kStreamSpace && !was.key.starts_with('{') &&
+      const bool is_newer_stream = row.space == store::kStreamSpace && !key.starts_with('{') &&
                                    found != nullptr && found->timestamp > was.timestamp;
       if (found == nullptr ||
           (!is_newer_stream && as_clients_see(row.space, *found, after_.start_time(group)) !=
                                    as_clients_see(row.space, was, before_.start_time(old_group))))
-        fail("a key is missing from its group, or differs", row.space + " " + was.key);
-      if (store::is_ranged(row.space) && !ranges::RangeTable(keys, row.space).owns({was.key, was.key + '\0'}))
-        fail("a group does not know that it owns a key", row.space + " " + was.key);
+        fail("a key is missing from its group, or differs", row.space + " " + key);
+      if (store::is_ranged(row.space) && !ranges::RangeTable(keys, row.space).owns({key, key + '\0'}))
+        fail("a group does not know that it owns a key", row.space + " " + key);
     }
   }
 

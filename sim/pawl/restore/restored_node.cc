@@ -19,11 +19,10 @@ DiskImage image_of(const recovery::GroupState& state, const raft::Configuration&
   StatePart part{state.time, state.rows, {}};
   for (machine::Row& row : part.rows) {
     auto* stored = std::get_if<machine::StoreRow>(&row);
-    if (stored == nullptr || !stored->version || !stored->version->value.is_cold()) continue;
-    const std::optional<Bytes> value = values.load(stored->version->value);
+    if (stored == nullptr || !stored->version || !stored->version->is_cold()) continue;
+    const std::optional<Bytes> value = values.load(stored->version->value());
     PAWL_CHECK(value.has_value());
-    stored->version = std::make_shared<const store::Version>(*stored->version);
-    stored->version->value = *value;
+    stored->version = store::with_loaded_value(*stored->version, *value);
   }
   node::Persist write;
   write.log.hard = raft::HardState{.term = state.last.term, .voted_for = kNobody};

@@ -197,7 +197,7 @@ class ServiceCheck {
       std::set<std::string> stored;
       for (GroupId group; group.value < node_.group_count(); group = group.next())
         node_.machine(group).keys().space(space).for_each_live({}, [&](const store::VersionPtr& it) {
-          if (!it->lifetime) stored.insert(it->key);
+          if (!it->has_lifetime()) stored.emplace(it->key());
           return true;
         });
       for (store::ScanKeysRequest scan{.space = space, .limit = 10'000};;) {
@@ -369,7 +369,7 @@ class ServiceCheck {
     const machine::SequenceParameters& parameters = sequence.parameters;
     const store::Version* mark_key =
         node_.machine(kFirstGroup).keys().find(recovery::kSuspensionSpace, recovery::kKnownSequences);
-    const std::uint64_t mark = mark_key == nullptr ? 0 : recovery::parse_mark(mark_key->value.view());
+    const std::uint64_t mark = mark_key == nullptr ? 0 : recovery::parse_mark(mark_key->view());
     if (const auto repeat = recovery::resume_at(sequence, mark, *known))
       fail("a sequence resumes at a known number", machine::Request{std::nullopt, *repeat}, found);
     const Wide skipped = std::max<Wide>((Wide{was.current} - *known) / parameters.increment, 0);

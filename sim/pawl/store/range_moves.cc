@@ -112,14 +112,14 @@ void SerialOrder::check_arrivals(const GroupReplay::Step& step) {
   constexpr Duration kRounding = milliseconds(2);
   for (const machine::StoreRow& row : step.versions) {
     const store::Version& version = *row.version;
-    if (!store::is_ranged(row.space) || version.moved_revision == 0 || version.count == 0) continue;
+    if (!store::is_ranged(row.space) || version.moved_revision() == 0 || version.count == 0) continue;
     PAWL_SOMETIMES("oracle.key-arrives-in-another-group");
-    const model::KeyName name{row.space, version.key};
+    const model::KeyName name{row.space, std::string(version.key())};
     const auto expected = in_transit_.extract(name);
     if (!expected || state_.keys.group_of(name) != group_)
       return mismatch("a key arrived that no move explains", name);
     model::KeyWrite& write = state_.keys.writes_to(name).back();
-    if (version.value != write.entry.value || version.moved_revision != write.entry.revision ||
+    if (version.value() != write.entry.value || version.moved_revision() != write.entry.revision ||
         version.create_revision != write.entry.create_revision || version.count != write.entry.version)
       mismatch("a move changed a key", name);
     const std::optional<Duration> before = expected.mapped();

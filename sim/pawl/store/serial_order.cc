@@ -46,7 +46,7 @@ void add_numbers(const machine::Operation& operation, const machine::Outcome& ou
 }
 
 bool has_moved(const machine::StoreRow& row) {
-  return store::is_ranged(row.space) && row.version->moved_revision != 0;
+  return store::is_ranged(row.space) && row.version->moved_revision() != 0;
 }
 
 /// The spaces whose horizon already shows a compaction that the model has yet to execute.
@@ -78,7 +78,8 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
   std::uint64_t changes = count_history();
   replays_[group.value].apply(command, [&](const GroupReplay::Step& step) {
     for (const machine::StoreRow& row : step.versions)
-      stored_[{has_moved(row) ? "#moved" : row.space, row.version->key}].push_back(row.version);
+      stored_[{has_moved(row) ? "#moved" : row.space, std::string(row.version->key())}].push_back(
+          row.version);
     changes += step.versions.size();
     progress_[group.value].observe(step, command->rules);
     if (step.begins_entry && command->outage.ns != 0) extend_leases();
@@ -99,7 +100,7 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
       if (!store::keeps_history(row.space)) continue;
       state_.horizons.try_emplace({row.space, group});
       if (!row.space.contains('#') && !has_moved(row))
-        check_version({row.space, row.version->key}, row.version);
+        check_version({row.space, std::string(row.version->key())}, row.version);
     }
   });
   if (command == nullptr) return;

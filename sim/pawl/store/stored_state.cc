@@ -25,7 +25,7 @@ std::uint64_t largest_revision_bytes(const std::map<model::KeyName, std::vector<
   for (const auto& [name, versions] : stored) {
     std::uint64_t previous_size = 0;
     for (const store::VersionPtr& version : versions) {
-      const std::uint64_t size = version->key.size() + version->value.size();
+      const std::uint64_t size = version->key().size() + version->size();
       most = std::max(most, bytes[version->timestamp] += kChangeBytesMax + size + previous_size);
       previous_size = size;
     }
@@ -91,7 +91,7 @@ void SerialOrder::expire_keys(const GroupReplay::Step& step) {
     if (row.version->count != 0) continue;
     if (row.space == store::kStreamSpace) ++expired_keys_;
     const bool is_sequence = row.space == store::kSequenceExpiries;
-    const model::KeyName name{is_sequence ? "" : row.space, row.version->key};
+    const model::KeyName name{is_sequence ? "" : row.space, std::string(row.version->key())};
     const model::Expiry expiry = model::StateView{state_, state_.serial(), {}}.expiry(name);
     const auto live = state_.keys.live({name.first, name.second});
     const bool expires =
@@ -124,14 +124,14 @@ void SerialOrder::check_version(const model::KeyName& name, const store::Version
   std::vector<model::KeyWrite>& writes = state_.keys.writes_to(name);
   const auto write = std::ranges::find_if(writes, [](const model::KeyWrite& it) { return !it.ordinal; });
   if (write == writes.end()) return mismatch("a change was stored that no request or expiry explains", name);
-  const store::KeyValue entry{.key = version->key,
-                              .value = version->value,
+  const store::KeyValue entry{.key = std::string(version->key()),
+                              .value = replay(group_).machine().keys().space(name.first).value_of(*version),
                               .revision = version->revision(),
                               .create_revision = version->create_revision,
                               .version = version->count,
                               .timestamp = version->timestamp,
-                              .session = version->lifetime ? version->lifetime->session : std::nullopt,
-                              .size = version->value.size()};
+                              .session = version->lifetime().session,
+                              .size = version->size()};
   if (entry != write->entry || version->expires() != write->expiry.at)
     mismatch("a stored version differs from the model's", name);
   write->ordinal = version->position.ordinal;
@@ -196,11 +196,11 @@ void SerialOrder::check_stale_expiries() {
   std::uint64_t count = 0;
   std::string name;
   stored.keys().space(store::kSequenceExpiries).for_each_live({}, [&](const store::VersionPtr& it) {
-    const machine::Outcome found = stored.query(machine::SequenceGet{it->key});
-    if (found && it->value.view() == std::to_string(std::get<machine::Found>(*found).sequence.incarnation))
+    const machine::Outcome found = stored.query(machine::SequenceGet{std::string(it->key())});
+    if (found && it->view() == std::to_string(std::get<machine::Found>(*found).sequence.incarnation))
       return true;
     ++count;
-    name = it->key;
+    name = it->key();
     return true;
   });
   const std::uint64_t before = std::exchange(stale_expiries_[group_.value], count);

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/requests/request_key.h"
 #include "core/machine/store/operations.h"
+#include "core/machine/store/version.h"
 #include "core/machine/validate.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/store/accounting.h"
@@ -33,13 +35,16 @@ void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation)
                               store::request_as<store::DeleteSpaceRequest>(request.operation) == nullptr &&
                               store::request_as<store::DeleteCounterRequest>(request.operation) == nullptr;
   if (may_have_guard && draw.chance("store.guarded", 25)) request.guard = draw.guard();
-  if (draw.chance("store.idempotent", 60)) request.key = me.fresh_key();
+  const bool is_port = me.run().options.raft.members.level >= kUndoLevel && draw.chance("store.is_port", 25);
+  if (draw.chance("store.idempotent", 60))
+    request.key = is_port ? machine::kPortKeyMark + me.fresh_key() : me.fresh_key();
   if (const auto valid = machine::validate(request); !valid && !me.run().draws_boundaries)
     me.blame("a well-formed request is invalid: " + valid.error().detail);
   if (request.key && draw.chance("store.races_itself", 10)) me.ask_and_go_on(request);
   (void)me.ask(request, kCallTimeout);
   if (!request.key || !draw.chance("store.repeats", 15)) return;
-  if (const Duration kept = me.run().options.retention.time;
+  const machine::Retention& retention = me.run().options.retention;
+  if (const Duration kept = is_port ? machine::port_key_time(retention) : retention.time;
       kept < seconds(1) && draw.chance("store.repeats_late", 50))
     me.sleep(me.choices().millis("store.late", {0, 2 * kept.ns / 1'000'000}, Quiet::Least));
   // An idempotency key belongs to a partition key, and a sequential key such as job_ has none yet.
@@ -51,6 +56,29 @@ void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation)
       transaction != nullptr && me.run().draws_boundaries && draw.chance("store.reuses_key", 30))
     change_a_comparison(*transaction);
   (void)me.ask(request, kCallTimeout);
+}
+
+/// Changes a few bytes of a large value several times, alone or in one transaction, as SETRANGE does.
+void patch_large_value(PawlSession& me, StoreGenerator& draw) {
+  const auto key = draw.key();
+  auto set = request_for<store::SetKeyRequest>(key);
+  set.value = Bytes(std::string(store::kSmallValueBytesMax + 1 + draw.below("store.large_size", 300), 'p'));
+  submit(me, draw, store::operation({set}));
+  machine::Transaction together;
+  for (std::uint64_t left = 2 + draw.below("store.patches", 6); left > 0; --left) {
+    auto write = request_for<store::AppendKeyRequest>(key);
+    write.value = Bytes(fmt::format("x{}y{}", me.number(), left));
+    // Patches overlap at the start, and pass the end of the value.
+    const std::uint64_t start = draw.chance("store.patches_the_end", 30) ? set.value.size() - 4 : 0;
+    if (draw.chance("store.overwrites", 75)) write.offset = start + draw.below("store.offset", 8);
+    if (draw.chance("store.patches_together", 50))
+      together.steps.emplace_back(store::operation({write}));
+    else
+      submit(me, draw, store::operation({write}));
+  }
+  if (together.steps.empty()) return;
+  if (draw.chance("store.patches_and_more", 30)) together.steps.push_back(draw.write());
+  submit(me, draw, together);
 }
 
 /// Deletes or alters a sequence long before its time to live is over.
@@ -158,6 +186,7 @@ void key_writer_script(PawlSession& me) {
     me.think();
     if (me.run().draws_boundaries && draw.chance("store.is_malformed", 15)) send_malformed_store_request(me);
     if (draw.chance("store.ends_timed_sequence", 4)) end_timed_sequence(me, draw);
+    if (draw.chance("store.patches_large_value", 4)) patch_large_value(me, draw);
     if (draw.chance("store.deletes_space", 5)) delete_space_or_prefix(me, draw);
     // Below that level a node refuses it before its coordinator, by whose order the oracle finds
     // transactions.

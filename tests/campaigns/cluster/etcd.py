@@ -64,9 +64,9 @@ class Servers(abc.ABC):
 
 
 class Pawl(Servers):
-    def __init__(self, directory: pathlib.Path, count: int, programs: pathlib.Path) -> None:
+    def __init__(self, directory: pathlib.Path, count: int, programs: pathlib.Path, groups: int | None = None) -> None:
         super().__init__(directory, count)
-        self.cluster = nodes.Cluster(programs / "pawld", programs / "pawl", directory, count)
+        self.cluster = nodes.Cluster(programs / "pawld", programs / "pawl", directory, count, groups)
         for node, address in zip(self.cluster.nodes, self.addresses):
             node.command += ["--etcd", address]
 
@@ -118,10 +118,10 @@ class Etcd(Servers):
 
 @contextlib.contextmanager
 def running(programs: pathlib.Path | None, count: int, flags: Sequence[str] = (),
-            snapshot: pathlib.Path | None = None) -> Iterator[Servers]:
+            snapshot: pathlib.Path | None = None, groups: int | None = None) -> Iterator[Servers]:
     """A new cluster of pawl from the directory `programs`, or if that is None of etcd, empty or from a snapshot."""
     with tempfile.TemporaryDirectory(prefix="pawl-etcd-") as name:
-        servers = Pawl(pathlib.Path(name), count, programs) if programs else Etcd(pathlib.Path(name), count)
+        servers = Pawl(pathlib.Path(name), count, programs, groups) if programs else Etcd(pathlib.Path(name), count)
         servers.flags += flags
         if snapshot and isinstance(servers, Etcd):
             servers.restore(snapshot)

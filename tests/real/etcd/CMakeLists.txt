@@ -13,6 +13,7 @@ etcd_test(differential_campaign "real;campaign" differential_test.py --seed 2 --
 etcd_test(faults_test "real;campaign" services_test.py Faults)
 etcd_test(retries_test "real;campaign" adapter_test.py Retries)
 etcd_test(migration_test real migration_test.py Quick)
+etcd_test(clocks_test real clocks_test.py)
 etcd_test(operations_test real operations_test.py)
 etcd_test(watchers_test "real;threads" watchers_test.py Limits)
 etcd_test(migration_campaign "real;campaign" migration_test.py Faults)
