@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/key_table.h"
@@ -28,6 +29,8 @@ void GroupReplay::apply(const Command* command, const std::function<void(const S
   context_.wall = std::max(context_.wall, machine_.calendar());
   std::vector<machine::Outcome> outcomes;
   const std::vector<machine::Request> requests = command->requests.unpack();
+  // The state machine relies on this for plain writes, and does not check them again.
+  for (const machine::Request& request : requests) PAWL_CHECK(machine::validate(request).has_value());
   std::size_t reported = 0;
   bool has_begun = false;
   paused_at_ = visits_ = machine_.keys().work().done();
@@ -71,8 +74,9 @@ GroupReplay::Step GroupReplay::collect(std::optional<Executed> request) {
   const_cast<store::KeyTable&>(machine_.keys()).take_changes(changes);
   for (const store::VersionChanges& it : changes.versions())
     for (const auto& added : it.added)
-      // A version that borrows its value was reported when it was written.
-      if (added.version->borrowed_size == 0) step.versions.push_back({it.space, added.version});
+      // A version that is stored again, to borrow its value, was reported when it was written.
+      if (!std::ranges::binary_search(it.removed, added.position))
+        step.versions.push_back({it.space, added.version});
   return step;
 }
 
