@@ -20,7 +20,7 @@ void KeyAges::clock_shows(WallTime wall) {
 void KeyAges::asked(ClientRef client, const machine::Request& request) {
   if (!request.key) return;
   const Key key{machine::time_of(machine::request_key("", *request.key)), findings_->now(),
-                store::is_ephemeral(request)};
+                store::is_ephemeral(request), machine::is_port_key(*request.key)};
   const auto [known, is_new] = keys_.try_emplace(*request.key, key);
   pending_.insert_or_assign(client, known->second);
   if (!is_new) return;
@@ -41,6 +41,7 @@ void KeyAges::answered(const node::ClientReply& reply) {
     case ErrorCode::KeyExpired:
       is_right = key.time && (may_have_expired(key) || may_be_full(key));
       PAWL_SOMETIMES("oracle.store-key-expires-by-time", is_right && !may_be_full(key));
+      PAWL_SOMETIMES("oracle.late-copy-of-a-port-is-refused", is_right && key.is_from_port);
       break;
     case ErrorCode::KeyFromFuture: is_right = may_be_ahead_by(key, ahead_max); break;
     case ErrorCode::KeysFull:
@@ -65,11 +66,14 @@ bool KeyAges::may_be_full(const Key& key) const {
   return places_ >= (key.is_ephemeral ? capacity / 4 : capacity);
 }
 
-/// A record that goes takes all keys with it that are not newer than its own.
+/// A record that goes takes all keys of its kind with it that are not newer than its own.
 bool KeyAges::may_have_expired(const Key& key) const {
-  const Duration kept = machine::without_drift(plan_->options.retention.time);
+  const machine::Retention& retention = plan_->options.retention;
+  const Duration kept =
+      machine::without_drift(key.is_from_port ? machine::port_key_time(retention) : retention.time);
   return std::ranges::any_of(keys_, [&](const auto& other) {
-    return other.second.time >= key.time && other.second.first_asked + kept <= findings_->now();
+    return other.second.is_from_port == key.is_from_port && other.second.time >= key.time &&
+           other.second.first_asked + kept <= findings_->now();
   });
 }
 

@@ -25,6 +25,7 @@ class KeyAges {
     std::optional<WallTime> time;
     SimTime first_asked;
     bool is_ephemeral = false;
+    bool is_from_port = false;
   };
 
   bool may_be_full(const Key& key) const;
