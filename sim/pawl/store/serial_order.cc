@@ -185,6 +185,19 @@ std::uint64_t SerialOrder::timestamp_of(const std::string& name, const auto& ans
   return version == nullptr ? 0 : version->timestamp;
 }
 
+bool SerialOrder::is_upcoming_write(std::uint64_t timestamp) const {
+  bool is_found = false;
+  for (const Executed& it : upcoming_) {
+    for_each_change(it.request.operation, it.outcome, [&](const std::string&, const auto& answer) {
+      const auto* range = store::reply_as<store::DeleteRangeReply>(answer);
+      const auto* write = store::reply_as<store::WriteReply>(answer);
+      if (range != nullptr && range->deleted != 0 && range->timestamp == timestamp) is_found = true;
+      if (write != nullptr && write->applied && write->timestamp == timestamp) is_found = true;
+    });
+  }
+  return is_found;
+}
+
 void SerialOrder::execute_in_group(const Executed& done) {
   const auto& [request, actual, ticket] = done;
   // A request ends the overdue holders of the locks that it names.

@@ -80,6 +80,7 @@ class SerialOrder {
   bool is_due(const model::KeyWrite& write) const;
   void extend_leases();
   void expire_locks();
+  bool is_upcoming_write(std::uint64_t timestamp) const;
   void expire_keys(const GroupReplay::Step& step);
   void check_not_early(const model::KeyName& name, const model::Expiry& expiry) const;
   void check_version(const model::KeyName& name, const store::VersionPtr& version);

@@ -89,6 +89,8 @@ void SerialOrder::expire_keys(const GroupReplay::Step& step) {
   std::map<std::uint64_t, std::set<model::KeyName>> by_timestamp;
   for (const machine::StoreRow& row : step.versions) {
     if (row.version->count != 0) continue;
+    // A request may delete a key whose expiry is overdue.
+    if (is_upcoming_write(row.version->timestamp)) continue;
     if (row.space == store::kStreamSpace) ++expired_keys_;
     const bool is_sequence = row.space == store::kSequenceExpiries;
     const model::KeyName name{is_sequence ? "" : row.space, std::string(row.version->key())};
