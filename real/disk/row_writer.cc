@@ -17,6 +17,9 @@ namespace {
 constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
 /// It reads the log's files; a request that came alone takes a block of its own there.
 constexpr std::uint64_t kLogBytesMax = 16U << 20U;
+/// After so long without writes, a flush lets the node free the entries and rows that it keeps.
+constexpr std::chrono::seconds kIdleTime{2};
+constexpr std::uint64_t kIdleEntryBytesMax = 1U << 20U;
 /// Of entries. Many groups each bring a few rows at a time, and to wake for them costs more than they do.
 constexpr std::uint64_t kWorthWakingBytes = 128U << 10U;
 /// Values stay in memory until their rows are durable, so a longer backlog slows the journal, in proportion
@@ -42,6 +45,10 @@ std::expected<void, Failure> flush_in_the_pauses(RowStore& store) {
 
 }  // namespace
 
+std::chrono::steady_clock::time_point RowWriter::Unflushed::flush_at() const {
+  return entry_bytes > kIdleEntryBytesMax ? std::min(due, latest + kIdleTime) : due;
+}
+
 RowWriter::RowWriter(RowStore& store, Room& room, std::function<void(node::RowsPersisted)> persisted,
                      std::function<void(Failure)> failed, std::chrono::milliseconds age_max)
     : store_(store),
@@ -63,7 +70,7 @@ RowWriter::~RowWriter() {
 void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId group) {
   std::uint64_t values = 0;
   for (const store::VersionChanges& it : rows.changes.versions())
-    for (const auto& added : it.added) values += added.version->value.size();
+    for (const auto& added : it.added) values += added.version->stored_size();
   rows.entry_bytes = std::max(rows.entry_bytes, values);
   {
     std::unique_lock lock(mutex_);
@@ -128,7 +135,7 @@ std::optional<std::vector<RowWriter::Queued>> RowWriter::take() {
   std::unique_lock lock(mutex_);
   has_deadline_ = unflushed_.has_value();
   if (unflushed_) {
-    changed_.wait_until(lock, unflushed_->due, [&] { return is_stopped_ || is_called_; });
+    changed_.wait_until(lock, unflushed_->flush_at(), [&] { return is_stopped_ || is_called_; });
   } else {
     changed_.wait(lock, [&] { return is_stopped_ || !waiting_.empty(); });
   }
@@ -180,9 +187,12 @@ std::expected<void, Failure> RowWriter::write(const std::vector<Queued>& queued)
     applied_[each.group] = each.rows.applied;
     unflushed_->entry_bytes += each.rows.entry_bytes;
     unflushed_->log_bytes = each.log_bytes;
+    unflushed_->latest = now;
   }
   if (!unflushed_) return {};
-  const auto [due, entry_bytes, log_bytes] = *unflushed_;
+  const auto due = unflushed_->flush_at();
+  const std::uint64_t entry_bytes = unflushed_->entry_bytes;
+  const std::uint64_t log_bytes = unflushed_->log_bytes;
   const std::uint64_t entry_bytes_max = kEntryBytesMax * (store_.does_gathering_pay() ? 3 : 1);
   if (entry_bytes < entry_bytes_max && log_bytes < flushed_log_bytes_ + kLogBytesMax && now < due) return {};
   // What comes meanwhile is gathered, so lateness costs no work; and after one that was late the next

@@ -1,7 +1,7 @@
 #pragma once
 // The thread that writes the checkpoint: rows are gathered as they come, and become durable when the log
-// behind the last flush has grown so long that a start would feel it, or when they are old. Nobody waits for
-// it, so it can wait for room.
+// behind the last flush has grown so long that a start would feel it, when they are old, or when writes have
+// stopped. Nobody waits for it, so it can wait for room.
 
 #include <chrono>
 #include <condition_variable>
@@ -88,6 +88,10 @@ class RowWriter {
     std::chrono::steady_clock::time_point due;
     std::uint64_t entry_bytes = 0;
     std::uint64_t log_bytes = 0;
+    /// When the latest rows came.
+    std::chrono::steady_clock::time_point latest{};
+
+    std::chrono::steady_clock::time_point flush_at() const;
   };
   std::optional<Unflushed> unflushed_;
   /// Where the rows of the groups stand that have a part in it.

@@ -11,6 +11,7 @@
 #include <cstring>
 #include <filesystem>
 #include <functional>
+#include <new>
 #include <optional>
 #include <utility>
 
@@ -47,9 +48,13 @@ SegmentFiles::File::~File() {
 void SegmentFiles::FreeMemory::operator()(char* memory) const { std::free(memory); }
 
 SegmentFiles::SegmentFiles(std::string path, std::uint64_t segment_bytes)
-    : path_(std::move(path)),
-      segment_bytes_(segment_bytes),
-      buffer_(static_cast<char*>(std::aligned_alloc(journal::kBlockBytes, segment_bytes))) {}
+    : path_(std::move(path)), segment_bytes_(segment_bytes) {}
+
+SegmentFiles::Buffer SegmentFiles::segment_buffer() const {
+  Buffer buffer(static_cast<char*>(std::aligned_alloc(journal::kBlockBytes, segment_bytes_)));
+  if (!buffer) throw std::bad_alloc();
+  return buffer;
+}
 
 std::expected<SegmentFiles, Failure> SegmentFiles::open(const std::string& path, std::uint64_t segment_bytes,
                                                         Access access) {
@@ -112,6 +117,7 @@ std::vector<journal::SegmentId> SegmentFiles::ids() const {
 
 std::expected<std::string_view, std::string> SegmentFiles::read(journal::SegmentId id, std::uint64_t offset,
                                                                 std::uint64_t bytes) {
+  if (!buffer_) buffer_ = segment_buffer();
   std::uint64_t done = 0;
   while (done < bytes) {
     const ssize_t count =
@@ -133,6 +139,7 @@ bool SegmentFiles::sync(journal::SegmentId id) const { return ::fdatasync(files_
 
 std::expected<void, Failure> SegmentFiles::write(journal::SegmentId id, std::uint64_t offset,
                                                  std::string_view bytes) {
+  buffer_.reset();
   const ssize_t count = ::pwrite(files_.at(id).get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
   if (count >= 0 && is_deleted(files_.at(id).get()))
     return std::unexpected(Failure{
@@ -169,8 +176,9 @@ std::expected<void, Failure> SegmentFiles::blank(const journal::TornArea& area) 
 
 std::expected<void, Failure> SegmentFiles::write_blank(const File& file, const std::string& path,
                                                        const journal::TornArea& area) {
-  journal::fill_blank({buffer_.get(), area.bytes}, {area.segment, area.offset / journal::kSectorBytes});
-  const ssize_t count = ::pwrite(file.get(), buffer_.get(), area.bytes, static_cast<off_t>(area.offset));
+  const Buffer buffer = segment_buffer();
+  journal::fill_blank({buffer.get(), area.bytes}, {area.segment, area.offset / journal::kSectorBytes});
+  const ssize_t count = ::pwrite(file.get(), buffer.get(), area.bytes, static_cast<off_t>(area.offset));
   if (count == static_cast<ssize_t>(area.bytes)) return {};
   if (count >= 0) errno = ENOSPC;
   return std::unexpected(failed("write", path));

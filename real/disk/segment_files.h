@@ -71,8 +71,11 @@ class SegmentFiles {
   struct FreeMemory {
     void operator()(char* memory) const;
   };
+  /// Aligned as direct writes and reads want it.
+  using Buffer = std::unique_ptr<char, FreeMemory>;
 
   SegmentFiles(std::string path, std::uint64_t segment_bytes);
+  Buffer segment_buffer() const;
   std::string path_of(journal::SegmentId id) const;
   std::expected<File, Failure> open_file(const std::string& path, int flags) const;
   std::expected<void, Failure> write_blank(const File& file, const std::string& path,
@@ -81,8 +84,8 @@ class SegmentFiles {
   std::string path_;
   std::uint64_t segment_bytes_;
   std::map<journal::SegmentId, File> files_;
-  /// Of one segment's size, aligned as direct writes and reads want it.
-  std::unique_ptr<char, FreeMemory> buffer_;
+  /// For read(), until the next write.
+  Buffer buffer_;
 };
 
 }  // namespace pawl::real

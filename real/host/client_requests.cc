@@ -49,6 +49,15 @@ void ClientRequests::move_to(std::vector<node::Input>& inputs, bool has_several_
   asks_.clear();
 }
 
+bool ClientRequests::free_memory() {
+  if (waiters_.count() > 0 || has_submissions()) return false;
+  asks_.shrink_to_fit();
+  std::vector<Submission>().swap(submissions_);
+  next_submission_ = 0;
+  tracer_.free_memory();
+  return true;
+}
+
 void ClientRequests::respond(node::ClientReply&& reply, Instant now) {
   const auto waiter = waiters_.take(reply.client);
   const bool is_metered = !waiter || waiter->since != kNever;

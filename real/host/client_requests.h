@@ -43,6 +43,8 @@ class ClientRequests final : private Asker {
   void move_to(std::vector<node::Input>& inputs, bool has_several_groups, Instant now);
 
   void respond(node::ClientReply&& reply, Instant now);
+  /// Frees what a burst of requests has left. False if some are still pending.
+  bool free_memory();
   /// The node has stopped.
   void fail_all();
 

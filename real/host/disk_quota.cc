@@ -34,18 +34,24 @@ DiskQuota::DiskQuota(Host& host, const Folder& folder, const Backend& backend, c
   host.add(*this);
 }
 
-void DiskQuota::on_checkpoint(GroupId group) {
-  checkpointed_bytes_.resize(host_.group_count());
-  checkpointed_bytes_[group.value] = stored_bytes_of(host_.group(group));
+void DiskQuota::on_checkpoint(GroupId group) { measure(group, true); }
+
+void DiskQuota::measure(GroupId group, bool is_checkpoint) {
+  // A joining node learns the number of groups late.
+  sizes_.resize(std::max<std::size_t>(sizes_.size(), host_.group_count()));
+  GroupSize& size = sizes_[group.value];
+  const std::uint64_t bytes = stored_bytes_of(host_.group(group));
+  if (is_checkpoint) size.checkpointed = bytes;
+  live_bytes_ -= std::exchange(size.counted, std::max(bytes, size.checkpointed));
+  live_bytes_ += size.counted;
 }
 
+/// Many groups take turns. One that changes is also measured at its next checkpoint.
 void DiskQuota::update() {
-  // A joining node learns the number of groups late.
-  checkpointed_bytes_.resize(host_.group_count());
-  std::uint64_t live_bytes = 0;
-  for (GroupId id; id.value < host_.group_count(); id = id.next())
-    live_bytes += std::max(stored_bytes_of(host_.group(id)), checkpointed_bytes_[id.value]);
-  monitor_->set_live_bytes(live_bytes);
+  constexpr std::uint64_t kGroupsPerUpdate = 128;
+  for (std::uint64_t left = std::min(kGroupsPerUpdate, host_.group_count()); left > 0; --left)
+    measure(GroupId{next_group_++ % host_.group_count()}, false);
+  monitor_->set_live_bytes(live_bytes_);
   volume_ = monitor_->usage();
 }
 

@@ -32,14 +32,23 @@ class DiskQuota final : public TurnHook {
 
  private:
   void update();
+  void measure(GroupId group, bool is_checkpoint);
 
   Host& host_;
   const Numbers& numbers_;
   Log log_;
   std::optional<VolumeMonitor> monitor_;
   VolumeUsage volume_;
-  /// By group: its size at its last checkpoint. Later deletions cannot be compacted away yet.
-  std::vector<std::uint64_t> checkpointed_bytes_;
+  struct GroupSize {
+    /// At its last checkpoint. Later deletions cannot be compacted away yet.
+    std::uint64_t checkpointed = 0;
+    /// Its part of live_bytes_.
+    std::uint64_t counted = 0;
+  };
+  std::vector<GroupSize> sizes_;
+  std::uint64_t live_bytes_ = 0;
+  /// The next one that update() measures.
+  std::size_t next_group_ = 0;
   bool was_reached_ = false;
   Instant update_at_;
 };

@@ -173,6 +173,12 @@ void Host::empty_inbox() {
     if (current_with_ > PersistSeq{} && content.persisted >= current_with_ && settings_.folder_is_current)
       std::exchange(settings_.folder_is_current, nullptr)();
   }
+  // A checkpoint without a pending request means that the node is idle.
+  if (!content.rows_persisted.empty() && inputs_.empty() && requests_.free_memory()) {
+    inputs_.shrink_to_fit();
+    std::vector<node::Input>().swap(stepping_inputs_);
+    cache_.clear();
+  }
   storage_.take_results(content, options_.state_part_bytes, woke_at_, inputs_);
   if (content.failure) take_failure(*std::move(content.failure));
   requests_.add_submissions(std::move(content.submissions));
