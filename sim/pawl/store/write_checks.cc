@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "core/machine/requests/asked.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/model/replays.h"
 #include "sim/pawl/model/roots.h"
@@ -39,7 +40,8 @@ std::size_t WriteChecks::received(const machine::Request& request, std::uint64_t
   Attempts& attempts = attempts_of(request);
   if (attempts.received++ == 0) attempts.serial = serial;
   if (request.key && std::holds_alternative<machine::Transaction>(request.operation))
-    transactions_.insert_or_assign(record_name(request), request.operation);
+    transactions_[record_name(request)].insert_or_assign(
+        machine::asked_by(request, machine::Edition::Current).fingerprint, request.operation);
   return attempts.results.size();
 }
 
@@ -81,8 +83,10 @@ void WriteChecks::remember_read(const commit::Decide& decision) {
   if (!decision.request_key || !decision.record) return;
   auto found = transactions_.find(fmt::format("{} {}", *decision.request_key, decision.root));
   if (found == transactions_.end()) found = transactions_.find(*decision.request_key);
-  if (found == transactions_.end() ||
-      !records_.try_emplace(found->first, found->second, *decision.record).second)
+  if (found == transactions_.end() || !found->second.contains(decision.fingerprint))
+    return findings_->violated(oracle::kSerializable, "a record is for a request that no client sent",
+                               "record");
+  if (!records_.try_emplace(found->first, found->second.at(decision.fingerprint), *decision.record).second)
     findings_->violated(oracle::kSerializable, "an idempotency key got a second record", "decided twice");
 }
 

@@ -66,8 +66,8 @@ class WriteChecks {
   /// By fingerprint, guard token, name and idempotency key.
   std::map<std::tuple<std::uint64_t, std::uint64_t, std::string, std::string>, Attempts> attempts_;
   std::map<std::string, std::pair<machine::Operation, machine::Outcome>> records_;
-  /// The latest transaction under each idempotency key.
-  std::map<std::string, machine::Operation> transactions_;
+  /// The transactions under each idempotency key, by their fingerprints. A client may reuse a key.
+  std::map<std::string, std::map<std::uint64_t, machine::Operation>> transactions_;
 };
 
 }  // namespace pawl::sim
