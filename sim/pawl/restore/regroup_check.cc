@@ -14,9 +14,11 @@
 #include "core/machine/commit/ledger.h"
 #include "core/machine/ranges/range_table.h"
 #include "core/machine/ranges/routing.h"
+#include "core/machine/requests/request_key.h"
 #include "core/machine/roots.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/key_table.h"
+#include "sim/pawl/model/replays.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/oracle.h"
@@ -42,9 +44,9 @@ class RegroupingCheck {
   std::string run(const PawlSession& me) {
     for (GroupId group; group.value < before_.group_count(); group = group.next()) check_group(group);
     if (totals_of(before_) != totals_of(after_)) fail("the numbers of sequences, locks and keys differ", "");
-    const std::vector<std::pair<const machine::Request*, bool>> retries = draw_retries(me);
+    const std::vector<std::pair<const CallRecord*, bool>> retries = draw_retries(me);
     check_old_watch();
-    for (const auto& [request, is_on_record] : retries) check_retry(*request, is_on_record);
+    for (const auto& [call, is_on_record] : retries) check_retry(*call, is_on_record);
     return fault_;
   }
 
@@ -173,8 +175,8 @@ class RegroupingCheck {
   }
 
   /// With each request: whether it is on record.
-  std::vector<std::pair<const machine::Request*, bool>> draw_retries(const PawlSession& me) const {
-    std::vector<std::pair<const machine::Request*, bool>> retries;
+  std::vector<std::pair<const CallRecord*, bool>> draw_retries(const PawlSession& me) const {
+    std::vector<std::pair<const CallRecord*, bool>> retries;
     for (const CallRecord& call : std::views::reverse(me.chronicle().calls())) {
       const machine::Request* request = call.request();
       if (retries.size() == kRetriesAfterRegrouping) break;
@@ -185,19 +187,30 @@ class RegroupingCheck {
       bool is_on_record = false;
       for (GroupId group; group.value < before_.group_count(); group = group.next())
         is_on_record = is_on_record || before_.machine(group).answered().remembers(*request);
-      retries.emplace_back(request, is_on_record);
+      retries.emplace_back(&call, is_on_record);
     }
     return retries;
   }
 
-  void check_retry(const machine::Request& request, bool is_on_record) {
+  void check_retry(const CallRecord& call, bool is_on_record) {
+    const auto is = [](const machine::Outcome& it, ErrorCode code) { return !it && it.error().code == code; };
+    const machine::Request& request = *call.request();
     const machine::Outcome expected = before_.ask(request);
-    if (!is_on_record && (expected || expected.error().code != ErrorCode::KeyExpired)) return;
+    if (!is_on_record && !is(expected, ErrorCode::KeyExpired)) return;
     PAWL_SOMETIMES("regroup.request-is-repeated", is_on_record);
     const machine::Outcome outcome = after_.ask(request);
+    // The short time of a port's key may end during this check, in either cluster first.
+    if (machine::is_port_key(*request.key) && is_on_record) {
+      const bool is_first_response =
+          is(outcome, ErrorCode::AlreadyDone) ||
+          model::matches(model::without_marks(*call.outcome), model::without_marks(outcome));
+      if (is(outcome, ErrorCode::KeyExpired) || (is(expected, ErrorCode::KeyExpired) && is_first_response))
+        return;
+    }
     if (!model::matches(expected, outcome))
       fail("a retry gets another response",
-           fmt::format("{} got {}", to_text(node::Ask(request)), to_text(outcome)));
+           fmt::format("{} got {} instead of {}", to_text(node::Ask(request)), to_text(outcome),
+                       to_text(expected)));
   }
 
   /// The default space has lost its history, so no group may report an old revision's events as complete.
