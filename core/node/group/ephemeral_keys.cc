@@ -105,6 +105,8 @@ void EphemeralKeys::end_term(StepContext& ctx) {
 }
 
 void EphemeralKeys::serve(EphemeralQueue& queue, StepContext& ctx) {
+  // A leader that has removed itself steps down late in a step. The next one ends its term here.
+  if (!ctx.raft.is_leader()) return;
   if (!table_ && queue.has_confirmed()) begin_term(ctx);
   if (!table_) return;
   machine::StateMachine& keys = table_->machine;
