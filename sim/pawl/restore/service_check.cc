@@ -208,7 +208,13 @@ class ServiceCheck {
         for (const store::KeyValue& it : page.entries) stored.erase(it.key);
         scan.start = page.next;
         if (!page.next.empty()) continue;
-        if (!stored.empty()) fail("a scan misses a key", query, outcome);
+        // A deletion that was restored in a group's queue may have run before the scan.
+        const auto is_still_stored = [&](const std::string& key) {
+          for (GroupId group; group.value < node_.group_count(); group = group.next())
+            if (node_.machine(group).keys().find(space, key) != nullptr) return true;
+          return false;
+        };
+        if (std::ranges::any_of(stored, is_still_stored)) fail("a scan misses a key", query, outcome);
         break;
       }
     }
