@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/machine/commit/ledger.h"
 #include "core/node/command.h"
 #include "sim/pawl/oracle/rules.h"
 
@@ -31,7 +32,10 @@ std::uint64_t asked_between(const NodeStep& step, LogIndex before, LogIndex last
 /// The leader tracks a lease until its own release of it is applied, even if the lease has ended earlier.
 std::uint64_t count_releases_in_flight(const NodeStep& step) {
   std::uint64_t count = 0;
-  for (LogIndex at = step.status.applied.next(); at <= step.status.raft.last; at = at.next()) {
+  // For the book, entries from the oldest queued request on are still in flight.
+  const auto& queue = step.machine.machine().ledger().queue();
+  const LogIndex first = queue.empty() ? step.status.applied.next() : LogIndex{queue.begin()->second->index};
+  for (LogIndex at = first; at <= step.status.raft.last; at = at.next()) {
     const raft::Entry* entry = step.machine.raft().entry_at(at);
     if (entry == nullptr || entry->command == nullptr) continue;
     for (const machine::Request& request : entry->command->requests.others()) {
