@@ -15,7 +15,8 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
-from cluster import campaign, etcd, nodes
+import steady_state
+from cluster import campaign, etcd, nodes, pipeline
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 GO_PATH = pathlib.Path("/usr/share/gocode")
@@ -172,11 +173,12 @@ def running_secured_pawl(programs: pathlib.Path, count: int) -> Iterator[etcd.Se
 
 
 @contextlib.contextmanager
-def running_pawl(settings: Settings, count: int = 3) -> Iterator[etcd.Pawl]:
+def running_pawl(settings: Settings, count: int = 3, groups: int | None = None) -> Iterator[etcd.Pawl]:
     with (running_secured_pawl(settings.programs, count) if settings.secure
-          else etcd.running(settings.programs, count)) as servers:
+          else etcd.running(settings.programs, count, groups=groups)) as servers:
         assert isinstance(servers, etcd.Pawl)
-        campaign.wait_for(lambda: len(set(servers.cluster.group_leaders())) == count, "the leaders did not spread")
+        campaign.wait_for(lambda: len(set(servers.cluster.group_leaders())) == min(count, groups or count),
+                          "the leaders did not spread")
         yield servers
 
 
@@ -234,22 +236,38 @@ def redis_benchmark(port: int, *flags: object) -> dict[str, str]:
     return list(csv.DictReader(output.splitlines()))[-1]
 
 
-def redis_load(port: int, pids: Sequence[int], command: str, pipeline: int, names: int, requests: int) -> Figure:
+def redis_load(port: int, pids: Sequence[int], command: str, depth: int, names: int, requests: int) -> Figure:
     before = cpu_seconds(pids)
-    result = redis_benchmark(port, "-t", command, "-c", 50, "-P", pipeline, "-n", requests,
+    result = redis_benchmark(port, "-t", command, "-c", 50, "-P", depth, "-n", requests,
                              *(["-r", names] if names > 1 else []))
     settle(pids)
     return Figure(float(result["rps"]), 1e6 * (cpu_seconds(pids) - before) / requests)
 
 
-def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
-    with running_pawl(settings, node_count) as pawl, running_redis(node_count) as redis:
-        servers = [(pawl.cluster.nodes[0].resp[1], pids_of(pawl)), redis]
+def fill_records(port: int, count: int = steady_state.WRITE_RECORDS_MAX) -> None:
+    """Overwrites a thousand keys, each time with a new idempotency key."""
+    for done in range(0, count, 100_000):
+        if done % 1_000_000 == 0:
+            steady_state.progress(f"{done:,} of {count:,} idempotency records")
+        keys = pipeline.keys(min(100_000, count - done))
+        pipe(port, (f"SET filler:{at % 1000:09} xxx KEY {key}" for at, key in enumerate(keys)))
 
-        def compare(title: str, command: str, pipeline: int, names: int, per_second: int) -> Row:
+
+def against_redis(settings: Settings, node_count: int, groups: int | None = None) -> Iterator[Row]:
+    with running_pawl(settings, node_count, groups) as pawl, running_redis(node_count) as redis:
+        # Clients go to the primary of Redis, and so to the leader of a single group.
+        node = pawl.cluster.leader_of("key", 20) if groups == 1 else pawl.cluster.nodes[0]
+        servers = [(node.resp[1], pids_of(pawl)), redis]
+
+        def memory(title: str, idle_seconds: float) -> Row:
+            time.sleep(idle_seconds)
+            ours, theirs = (resident_mib(pids) for _, pids in servers)
+            return Row(title, ours, theirs, "MiB")
+
+        def compare(title: str, command: str, depth: int, names: int, per_second: int) -> Row:
             requests = int(per_second * settings.seconds)
-            ours, theirs = (functools.partial(redis_load, *it, command, pipeline, names, requests) for it in servers)
-            return alternate(settings, title + (", pipelined" if pipeline > 1 else ""), ours, theirs)
+            ours, theirs = (functools.partial(redis_load, *it, command, depth, names, requests) for it in servers)
+            return alternate(settings, title + (", pipelined" if depth > 1 else ""), ours, theirs)
 
         def fill(command: str, numbers: range) -> None:
             for port, pids in servers:
@@ -260,10 +278,12 @@ def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
         for filled, count in zip([0, *settings.key_counts], settings.key_counts):
             fill("SET key:{:012} xxx", range(filled, count))
             fill("INCR counter:{:012}", range(filled, count))
-            ours, theirs = (resident_mib(pids) for _, pids in servers)
-            yield Row(f"Memory of a node, {count:,} keys and as many counters", ours, theirs, "MiB")
+            steady_state.fill_history(pawl.cluster,
+                                      functools.partial(redis_load, *servers[0], "set", 16, count, 200_000))
             yield compare(f"`INCR` on {count:,} names", "incr", 16, count, 150_000)
             yield compare(f"`SET` on {count:,} keys", "set", 16, count, 100_000)
+            yield memory(f"Memory of a busy node, {count:,} keys and as many counters", 0)
+            yield memory("Memory of that node, once idle", steady_state.IDLE_SECONDS)
             yield compare(f"`SET` on {count:,} keys", "set", 1, count, 20_000)
             yield compare(f"`GET` on {count:,} keys", "get", 16, count, 300_000)
             yield compare(f"`GET` on {count:,} keys", "get", 1, count, 30_000)
@@ -294,6 +314,9 @@ def etcd_api(settings: Settings) -> Iterator[Row]:
         def compare(title: str, measure: Callable[[etcd.Servers], Figure], unit: str = "/s") -> Row:
             return alternate(settings, title, lambda: measure(pawl), lambda: measure(peer), unit)
 
+        if not settings.parts:
+            steady_state.fill_history(pawl.cluster, lambda: run(*command(pawl, "put", "-length", "10s")), etcd.SPACE,
+                                      steady_state.PORT_KEY_SECONDS)
         # etcd is fastest on a small store.
         for title, workload in ("Put", "put"), ("Range", "range"), ("Compare-and-swap", "cas"):
             if settings.includes(workload):
@@ -326,6 +349,10 @@ def native_api(settings: Settings) -> Iterator[Row]:
         def result(system: str, workload: str, *flags: object) -> Any:
             return json.loads(run(*command(system, workload, *flags)) or "null")
 
+        if not settings.parts:
+            # That fills the history too.
+            fill_records(pawl.cluster.nodes[0].resp[1])
+            settle(pids_of(pawl))
         key_count, watchers = scaled(10_000, settings.scale), scaled(1000, settings.scale)
         keys = ("--keys", key_count)
         accounts = ("--prefix", "account-", "--across-groups", len(pawl.cluster.group_leaders()))

@@ -13,6 +13,7 @@ import report_loads
 import report_pauses
 import report_restarts
 import report_service
+import report_sizing
 import report_store
 from report_loads import GO_PATH, Row, Settings
 
@@ -75,8 +76,10 @@ PAGE_SECTIONS = {
                          "The Redis protocol on one node, against one Redis."),
     "redis": Section(with_sizes(functools.partial(report_loads.against_redis, node_count=3)), REDIS, "Redis",
                      "The Redis protocol on three nodes, against a Redis with two replicas."),
+    "redis-one-group": Section(with_sizes(functools.partial(report_loads.against_redis, node_count=3, groups=1)), REDIS,
+                               "Redis", "The same with --groups 1, through the leader."),
     "etcd": Section(with_sizes(report_loads.etcd_api), ETCD, "etcd", "The etcd API against etcd."),
-    "grpc": Section(parts_of(report_loads.native_api), GRPC, "etcd", "The gRPC API against etcd."),
+    "grpc": Section(parts_of(report_loads.native_api), [*GRPC, "redis-cli"], "etcd", "The gRPC API against etcd."),
 }
 SECTIONS = {
     **PAGE_SECTIONS,
@@ -91,6 +94,7 @@ SECTIONS = {
     "set": Section(report_store.pipelined_set, REDIS, "Redis"),
     "incr": Section(report_store.incr, REDIS_TOOLS, "--old"),
     "memory": Section(report_store.memory, REDIS_TOOLS),
+    "sizing": Section(report_sizing.sizing, [*REDIS_TOOLS, "go"]),
     "backup": Section(report_store.backup, ["store_load"]),
     "idle": Section(report_groups.idle),
     "balance": Section(report_groups.balance),

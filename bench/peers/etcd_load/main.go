@@ -161,7 +161,27 @@ func fill(kv clientv3.KV, keys int) map[string]float64 {
 	return map[string]float64{"seconds": time.Since(start).Seconds()}
 }
 
-// list reads them from one revision, in pages of 10,000.
+// overwrite makes so many puts of 8-byte values on 100 keys. It compacts all but the last 100,000.
+func overwrite(kv clientv3.KV, puts int) map[string]float64 {
+	const writers, keys, kept = 256, 100, 100000
+	start, done := time.Now(), int64(0)
+	inParallel(writers, func(int) {
+		for n := atomic.AddInt64(&done, 1); n <= int64(puts); n = atomic.AddInt64(&done, 1) {
+			put, err := kv.Put(context.Background(), fmt.Sprintf("/key/%03d", n%keys), value[:8])
+			check(err)
+			if n%kept == 0 && n > kept {
+				_, err = kv.Compact(context.Background(), put.Header.Revision-kept)
+				check(err)
+			}
+			if n%500000 == 0 {
+				log.Printf("%d puts", n)
+			}
+		}
+	})
+	return map[string]float64{"seconds": time.Since(start).Seconds()}
+}
+
+// list reads the keys of fill from one revision, in pages of 10,000.
 func list(kv clientv3.KV, keys int) map[string]float64 {
 	start, end := time.Now(), clientv3.WithRange(clientv3.GetPrefixRangeEnd(storedPrefix))
 	count := 0
@@ -190,15 +210,16 @@ func connect(endpoints []string) *clientv3.Client {
 
 func main() {
 	addresses := flag.String("endpoints", "", "comma-separated HOST:PORT")
-	workload := flag.String("workload", "", "put, range, cas, pause, fill, list, apart, one or renew")
-	keys := flag.Int("keys", 100000, "number of keys for fill and list")
+	workload := flag.String("workload", "", "put, range, cas, pause, fill, list, overwrite, apart, one or renew")
+	keys := flag.Int("keys", 100000, "number of keys for fill and list, or of puts for overwrite")
 	leases := flag.Int("leases", 10000, "number of leases for renew; at least one per client")
 	clients := flag.Int("clients", 64, "requests in flight")
 	length := flag.Duration("length", 2*time.Second, "length of the measurement")
 	leader := flag.Int("kill", 0, "process ID of the leader, which the pause workload kills")
 	flag.Parse()
 	run, isPerKey := map[string]operation{"put": put, "range": get, "cas": compareAndSwap}[*workload]
-	overAllKeys, isBulk := map[string]func(clientv3.KV, int) map[string]float64{"fill": fill, "list": list}[*workload]
+	overAllKeys, isBulk := map[string]func(clientv3.KV, int) map[string]float64{
+		"fill": fill, "list": list, "overwrite": overwrite}[*workload]
 	isLocks := *workload == "apart" || *workload == "one" || *workload == "renew" && *leases >= *clients
 	isPause := *workload == "pause" && *leader > 1
 	if *addresses == "" || *clients < 1 || *length <= 0 || !(isPerKey || isBulk || isLocks || isPause) {
@@ -207,7 +228,7 @@ func main() {
 	}
 	timeout := *length + 30*time.Second
 	if isBulk || isLocks {
-		timeout += 10 * time.Minute
+		timeout += 30 * time.Minute
 	}
 	time.AfterFunc(timeout, func() { log.Fatal("the cluster does not respond") })
 	endpoints, output := strings.Split(*addresses, ","), json.NewEncoder(os.Stdout)
