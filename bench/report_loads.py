@@ -315,8 +315,7 @@ def etcd_api(settings: Settings) -> Iterator[Row]:
             return alternate(settings, title, lambda: measure(pawl), lambda: measure(peer), unit)
 
         if not settings.parts:
-            steady_state.fill_history(pawl.cluster, lambda: run(*command(pawl, "put", "-length", "10s")), etcd.SPACE,
-                                      steady_state.PORT_KEY_SECONDS)
+            steady_state.fill_etcd_space(lambda: run(*command(pawl, "overwrite", "-keys", 200_000)))
         # etcd is fastest on a small store.
         for title, workload in ("Put", "put"), ("Range", "range"), ("Compare-and-swap", "cas"):
             if settings.includes(workload):

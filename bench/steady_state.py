@@ -20,17 +20,24 @@ def progress(text: str) -> None:
     print(text, file=sys.stderr, flush=True)
 
 
-def is_history_full(cluster: Any, space: str = "") -> bool:
-    described = cluster.ask("get-space", *(["--space", space] if space else []))
+def is_history_full(cluster: Any) -> bool:
+    described = cluster.ask("get-space")
     campaign.require(described.returncode == 0, f"get-space failed: {described.stderr}")
     return int(json.loads(described.stdout).get("first_revision", 0)) > 0
 
 
-def fill_history(cluster: Any, write: Callable[[], object], space: str = "", seconds_min: float = 0) -> None:
-    """Calls `write` until each write to the space drops an older change, and for at least `seconds_min`."""
+def fill_history(cluster: Any, write: Callable[[], object]) -> None:
+    """Calls `write` until each write drops an older change."""
     progress("filling the history")
-    began = time.monotonic()
-    while not is_history_full(cluster, space) or time.monotonic() - began < seconds_min:
+    while not is_history_full(cluster):
         write()
     # The groups do not all reach their limits at the same time.
     write()
+
+
+def fill_etcd_space(write: Callable[[], object]) -> None:
+    """Calls `write` until the port's idempotency records expire. It must compact, because that space never does."""
+    progress("filling the history and the etcd port's idempotency records")
+    began = time.monotonic()
+    while time.monotonic() - began < PORT_KEY_SECONDS:
+        write()
