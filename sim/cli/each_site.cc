@@ -82,19 +82,25 @@ void EachSitePlan::add_new_sites(const std::string& at_site, const std::vector<D
     if (!known_.insert(site.id).second ||
         !fmt::format("{} {} {}", site_id_text(site.id), site.text, site.functions).contains(request_.filter))
       continue;
-    const std::size_t run_count = round_.runs.size();
+    bool is_struck = false;
     for (const std::uint64_t visit : visits_to_strike(site)) {
       for (int i = 0; i < kSiteFaultKindCount; ++i) {
         const auto kind = static_cast<SiteFaultKind>(i);
-        if (names_item(request_.faults, name_of(kind)) && applies_to(kind, site))
-          round_.runs.push_back(earlier + site_fault_text({kind, site.id, visit}));
+        if (!names_item(request_.faults, name_of(kind)) || !applies_to(kind, site)) continue;
+        planned_runs_[kind].push_back(earlier + site_fault_text({kind, site.id, visit}));
+        is_struck = true;
       }
     }
-    round_.site_count += round_.runs.size() > run_count ? 1 : 0;
+    planned_site_count_ += is_struck ? 1 : 0;
   }
 }
 
-EachSitePlan::Round EachSitePlan::take_round() { return std::exchange(round_, {}); }
+EachSitePlan::Round EachSitePlan::take_round() {
+  Round round{.runs = {}, .site_count = std::exchange(planned_site_count_, 0)};
+  for (const auto& [kind, runs] : std::exchange(planned_runs_, {}))
+    round.runs.insert(round.runs.end(), runs.begin(), runs.end());
+  return round;
+}
 
 std::set<std::uint64_t> EachSitePlan::visits_to_strike(const DiskSite& site) const {
   std::set<std::uint64_t> visits;

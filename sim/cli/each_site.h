@@ -3,11 +3,13 @@
 // later one is the same run until its fault strikes.
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "sim/cli/subject.h"
+#include "sim/run/site_faults.h"
 
 namespace pawl::sim {
 
@@ -36,7 +38,8 @@ class EachSitePlan {
     std::vector<std::string> runs;
     std::uint64_t site_count = 0;
   };
-  /// What has been planned since the last call.
+  /// What has been planned since the last call. Each kind of fault visits all sites before the next begins,
+  /// because most bugs need a certain site but show under several kinds.
   Round take_round();
 
  private:
@@ -45,7 +48,8 @@ class EachSitePlan {
   const EachSiteRequest& request_;
   std::uint64_t seed_;
   std::set<std::uint32_t> known_;
-  Round round_;
+  std::map<SiteFaultKind, std::vector<std::string>> planned_runs_;
+  std::uint64_t planned_site_count_ = 0;
 };
 
 /// The scenario with these faults in every run, and in the files that are saved of it.
