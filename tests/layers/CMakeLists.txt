@@ -13,6 +13,9 @@ layers_test(layers_checks_test checks_test.py $<TARGET_FILE:layers_impure>)
 layers_test(layers_includes check_includes.py ${CMAKE_SOURCE_DIR})
 layers_test(layers_links check_links.py ${CMAKE_BINARY_DIR}/links.txt)
 layers_test(layers_style check_style.py ${CMAKE_SOURCE_DIR})
+if(PAWL_SANITIZE STREQUAL "")
+  layers_test(layers_installed_headers check_installed_headers.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
+endif()
 layers_test(layers_raft_map check_raft_map.py ${CMAKE_SOURCE_DIR})
 
 # core/wire is not among them: protobuf's generated code uses locks and streams.

@@ -21,7 +21,7 @@ endif()")
 install(FILES block_allocator.h observer.h operations.h options.h result.h scoped_lock.h script.h watcher.h
         DESTINATION include/pawl/real/clients/cpp)
 foreach(header operation.h locks/operations.h sequences/operations.h store/boxes.h store/operations.h
-               streams/requests.h validate.h)
+               store/version_ptr.h streams/requests.h validate.h)
   cmake_path(GET header PARENT_PATH directory)
   install(FILES ${CMAKE_SOURCE_DIR}/core/machine/${header} DESTINATION include/pawl/core/machine/${directory})
 endforeach()
