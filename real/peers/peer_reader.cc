@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/address.h"
+#include "real/tls/errors.h"
 
 namespace pawl::real {
 namespace {
@@ -105,7 +106,8 @@ bool PeerReader::take_frame() {
   const std::string_view header_bytes = bytes.substr(0, wire::kFrameHeaderBytes);
   const auto header = wire::decode_header(header_bytes);
   if (!header) {
-    problem_ = header.error().detail;
+    const bool is_tls = !sender_ && bytes.front() == tls::kHandshakeRecord;
+    problem_ = is_tls ? "the caller uses TLS, but this node has no --tls-cert" : header.error().detail;
     return false;
   }
   const std::size_t frame_bytes = wire::kFrameHeaderBytes + header->payload_bytes;

@@ -5,6 +5,9 @@
 
 namespace pawl::real::tls {
 
+/// The first byte of a TLS connection. None of the plain protocols starts with it.
+inline constexpr char kHandshakeRecord = 0x16;
+
 /// For an X509_V_ERR_* value.
 boost::system::error_code verification_error(long result);
 /// Empties this thread's OpenSSL error queue and returns its first entry.

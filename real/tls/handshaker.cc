@@ -14,12 +14,10 @@
 #include "real/base/clock.h"
 #include "real/base/seldom.h"
 #include "real/tls/credentials.h"
+#include "real/tls/errors.h"
 
 namespace pawl::real::tls {
 namespace {
-
-/// The first byte of a TLS connection. None of the plain protocols starts with it.
-constexpr char kHandshakeRecord = 0x16;
 
 /// share_descriptors() leaves room for twice as many on each port.
 std::size_t handshakes_max() {

@@ -125,6 +125,14 @@ class Secured(TlsTest):
             self.assertRegex(said, f"pawl: {address}: TLS handshake failed: .*{cause}")
             await_log(joiner, f"{address} .*{cause}")
 
+    def test_node_without_a_certificate_names_its_mistake(self):
+        plain, joiner = (self.new_cluster(1).nodes[0] for _ in range(2))
+        at = joiner.command.index("--members")
+        joiner.command[at:at + 2] = ["--join", plain.command[plain.command.index("--peer") + 1], *self.ours.flags("node-1")]
+        plain.start()
+        joiner.start()
+        await_log(plain, "the caller uses TLS, but this node has no --tls-cert")
+
     def test_cli_names_its_own_mistake(self):
         for flags, code, cause in (([], 69, "the node requires TLS"), (self.foreign.flags(), 69, "unknown ca"),
                                    (self.ours.flags("expired"), 64, "has expired"), (["--tls-ca", ""], 64, "empty"),
