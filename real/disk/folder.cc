@@ -144,10 +144,10 @@ std::expected<int, Failure> lock_folder(const std::string& path, int flags) {
   const Failure failure = cannot("lock", file);
   ::close(lock);
   if (!is_taken) return std::unexpected(failure);
-  return std::unexpected(Failure{
-      kExitTryLater,
-      fmt::format("another process is using the data directory {}; stop it, or use a different --data",
-                  path)});
+  return std::unexpected(
+      Failure{kExitTryLater,
+              fmt::format("another process is using the data directory {}; stop it, or use another directory",
+                          path)});
 }
 
 }  // namespace

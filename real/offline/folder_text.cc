@@ -82,10 +82,9 @@ std::string group_text(const GroupView& group, const GroupTotals& state) {
   if (const auto store = state.store; store.bytes + store.history_bytes + store.holds > 0)
     text += fmt::format("store: {} in {} bytes, {} bytes of history, {} holds of open transactions\n",
                         quantity(store.keys, "key"), store.bytes, store.history_bytes, store.holds);
-  return text + fmt::format(
-                    "after the last entry: {} sequences, {} lock holders and waiters, {} idempotency "
-                    "records, digest {}\n",
-                    state.sequences, state.lock_claims, state.remembered, digest_text(state.digest));
+  return text + fmt::format("after the last entry: {}, {} lock holders and waiters, {}, digest {}\n",
+                            quantity(state.sequences, "sequence"), state.lock_claims,
+                            quantity(state.remembered, "idempotency record"), digest_text(state.digest));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/plural.h"
 #include "core/node/command.h"
 #include "real/base/defaults.h"
 #include "real/base/random_choices.h"
@@ -177,9 +178,9 @@ std::expected<void, Failure> publish_directories(const std::filesystem::path& ta
 }
 
 template <class Kind>
-auto count_rows(const Store::State& state) {
-  return std::ranges::count_if(state.rows,
-                               [](const machine::Row& row) { return std::holds_alternative<Kind>(row); });
+std::uint64_t count_rows(const Store::State& state) {
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+      state.rows, [](const machine::Row& row) { return std::holds_alternative<Kind>(row); }));
 }
 
 }  // namespace
@@ -213,8 +214,9 @@ std::expected<std::string, Failure> migrate(std::span<const char* const> words, 
     return std::unexpected(done.error());
 
   std::string report =
-      fmt::format("Migrated {} sequences and {} idempotency records, up to entry {} of term {}.\n",
-                  count_rows<machine::Sequence>(*state), count_rows<machine::RememberedRequest>(*state),
+      fmt::format("Migrated {} and {}, up to entry {} of term {}.\n",
+                  quantity(count_rows<machine::Sequence>(*state), "sequence"),
+                  quantity(count_rows<machine::RememberedRequest>(*state), "idempotency record"),
                   state->last.index.value, state->last.term.value);
   for (const NodeId node : identity::nodes_in(members))
     report += fmt::format("node {0}: {1}/node-{0}\n", node.value, target->string());

@@ -282,9 +282,10 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
   const auto done = write_recovered(recovered, recovery.into, identity, members,
                                     cluster_name(best.view.known.record), values);
   if (!done) return std::unexpected(done.error());
-  return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}{}{}", sources->left_out,
-                     recovery.into, recovered.sequences, recovered.remembered, whence, completeness,
-                     *regrouped, recovery_report(recovered, recovery, identity, "the surviving data"));
+  return fmt::format("{}{} holds {} and {}, {}.\n{}{}{}", sources->left_out, recovery.into,
+                     quantity(recovered.sequences, "sequence"),
+                     quantity(recovered.remembered, "idempotency record"), whence, completeness, *regrouped,
+                     recovery_report(recovered, recovery, identity, "the surviving data"));
 }
 
 }  // namespace pawl::real

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/plural.h"
 #include "core/recovery/lost_writes.h"
 #include "real/options/config.h"
 
@@ -11,15 +12,18 @@ namespace pawl::real {
 namespace {
 
 std::string sequences_text(const Recovered& recovered, const Recovery& recovery) {
+  const auto count = static_cast<std::uint64_t>(std::ranges::count(recovered.last_known, '\n'));
   const std::string state =
       recovery.skip
-          ? fmt::format("skip {} values each; one that issued more WILL REPEAT values", *recovery.skip)
-          : fmt::format("are SUSPENDED. Continue each beyond every value it may have issued: {}",
+          ? fmt::format("{} {} values each; one that issued more WILL REPEAT values",
+                        count == 1 ? "skips" : "skip", *recovery.skip)
+          : fmt::format("{} SUSPENDED. Continue each beyond every value it may have issued: {}",
+                        count == 1 ? "is" : "are",
                         recovered.level < kStoreLevel
                             ? "pawl alter-sequence NAME --restart NEXT"
                             : "pawl resume sequence NAME NEXT, or pawl resume sequences --skip COUNT");
-  return fmt::format("{} sequences {}. Their last known values are in {}/{}.\n",
-                     std::ranges::count(recovered.last_known, '\n'), state, recovery.into, kLastKnownFile);
+  return fmt::format("{} {}. The last known values are in {}/{}.\n", quantity(count, "sequence"), state,
+                     recovery.into, kLastKnownFile);
 }
 
 /// Suspensions are keys, which feature level 1 does not have.
