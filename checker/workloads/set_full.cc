@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "checker/decide/value_numbers.h"
 #include "checker/workloads/workload.h"
@@ -23,6 +24,7 @@ struct Element {
   std::size_t reads_since = 0;       ///< how many of the last reads, by call, have it without a gap
   std::uint32_t counted_by = kNobody;
   std::size_t final_reads_since = 0;  ///< as reads_since, of the final reads alone
+  bool is_duplicated = false;
 };
 
 class SetFull {
@@ -71,6 +73,7 @@ class SetFull {
     for (const Value& value : *items) {
       Element& element = element_of(value);
       if (element.counted_by == index) {
+        if (std::exchange(element.is_duplicated, true)) continue;
         duplicated_.note(value, {index},
                          [&] { return fmt::format("{} appears twice in one read", to_edn(value)); });
         continue;

@@ -98,6 +98,9 @@ TEST(SetFull, KnowsWhereElementsComeFrom) {
             "valid: recovered [7] stable [7]");
   EXPECT_EQ(met(judge("set-full", done("add", "7") + seen("read", "[7 7]"))),
             "not valid: duplicated [7] stable [7]");
+  // Like the other findings, this one counts elements and not reads.
+  EXPECT_EQ(met(judge("set-full", done("add", "7") + seen("read", "[7 7]") + seen("read", "[7 7 7]"))),
+            "not valid: duplicated [7] stable [7]");
   EXPECT_EQ(met(judge("set-full", done("add", "7"))), "unknown: never-read [7]");
 }
 
