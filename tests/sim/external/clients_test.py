@@ -89,12 +89,21 @@ class Quick(ClientsTest):
                 ("", ["no-such-server"], 64, "not found in PATH"),
                 ("--client postgress", ["true"], 64, "neither a program nor one of: .*postgres"),
                 ("--client etcd --workload bank", ["true"], 64, "the etcd client has no workload bank"),
+                ("--client http", ["true"], 64, "http needs a request for each operation"),
                 ("", ["true"], 65, "must stay in the foreground"),
                 ("", ["sh", "-c", "echo no licence; exit 3"], 65, "exited with status 3; it last printed: no licence"),
                 ("", ["sleep", "100"], 65, "listened on no TCP port")):
             with self.subTest(says):
                 self.sim(f"init {flags}", command, code, says)
                 self.assertEqual([self.scratch], list(self.directory.iterdir()))
+
+    def test_a_first_scenario_or_command_with_a_mistake_is_explained(self):
+        blocks = server("true") + " " + driver("set", "redis")
+        for text in (blocks, "span { recover_timeouts: 20 } " + blocks, "timeout_ms: 2000 " + blocks):
+            with self.subTest(text):
+                (self.directory / "s.textproto").write_text(text)
+                self.sim("run s.textproto", code=65, says="missing required fields: title")
+        self.sim("run --workload lin-kv python3 kv.py", code=65, says="put a node's command after `--`")
 
     def test_init_writes_each_example_with_its_files(self):
         for scenario in [*EXAMPLES.glob("servers/*.textproto"), *EXAMPLES.glob("servers/popular/*.textproto")]:
@@ -149,6 +158,8 @@ class Quick(ClientsTest):
         self.assertEqual(1, len(output.splitlines()))
 
     def test_postgresql_from_its_command(self):
+        # Debian has neither postgres nor initdb in these directories.
+        self.environment["PATH"] = "/usr/bin:/bin"
         self.sim("init --client postgres", ["postgres", "-D", "db"], says="ports: 5432")
         self.edit("postgres.textproto", 'client: "postgres"', 'client: "postgres --isolation read-committed"')
         self.fails("postgres.textproto --nemesis none --runs 5 --time-limit 2 --step-timeout 120", (),
@@ -258,6 +269,8 @@ class Verdicts(ClientsTest):
         self.fails("shop.textproto --runs 20 --step-timeout 120", (), "twice|duplicate")
         self.edit("shop_worker.py", "        database.commit()  # The mistake.\n", "")
         self.passes("shop.textproto --runs 5 --step-timeout 120", ())
+        self.edit("shop.textproto", "faults_min: 0", "faults_min: 0 all_faults: true")
+        self.passes("shop.textproto --runs 4 --step-timeout 120", ())
 
 
 if __name__ == "__main__":
