@@ -177,7 +177,7 @@ class Shipped(ClientsTest):
             "http": small_store("http"),
             "redis": server("redis-server --appendonly yes --appendfsync always"),
             "etcd": server("etcd", "ready { log: 'ready to serve client requests' }"),
-            "pawl": server("pawld"),
+            "pawl": server("pawld", "ready { log: 'node is ready' }"),
             "postgres": server(f"{POSTGRES}/postgres -D pg -k /tmp", f'prepare: "{POSTGRES}/initdb -N -A trust pg"'),
             "mysql": mariadb,
             "mongodb": server("mongod --dbpath ."),

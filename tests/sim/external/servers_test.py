@@ -319,6 +319,9 @@ class Slow(ServerTest):
         self.fails(f"{SERVERS}/known-bugs/etcd-17780.textproto --runs 10", (), "the revision went from")
         self.passes(f"{SERVERS}/known-bugs/etcd-14370.textproto --runs 10", ())
 
+    def test_a_known_bug_is_fixed_in_debians_redis(self):
+        self.passes(f"{SERVERS}/known-bugs/redis-10737.textproto --runs 10", ())
+
     def test_the_examples_pass_and_repeat(self):
         for name, runs in (("etcd", 10), ("zookeeper", 2)):
             with self.subTest(name):
