@@ -112,7 +112,7 @@ class Service(ServiceTest):
         self.assertIn("next orders 1", node.shell("pawl next-sequence orders --create"))
         self.assertEqual(("success", "0"), (unit(node, "ReloadResult"), unit(node, "NRestarts")))
 
-    def test_the_page_restores_a_backup(self):
+    def test_the_page_restores_a_backup_and_then_recovers_from_quorum_loss(self):
         nodes = [self.node(name) for name in "abc"]
         for number, node in enumerate(nodes, 1):
             node.shell(f"""dpkg -i pawl_*.deb; sed -i 's/^id: 1/id: {number}/' /etc/pawl/pawld.conf
@@ -128,6 +128,21 @@ class Service(ServiceTest):
         first.wait_for("pawl health | grep 'tolerated: 1'")
         self.assertIn("next invoices 500000", nodes[2].shell("pawl next-sequence invoices"))
         self.assertEqual("suspended: none", first.shell("pawl resume"))
+
+        set_aside, _, start, resume = shell_blocks("docs/recovery.md", "Restore a backup")
+        [recover] = shell_blocks("docs/recovery.md", "Quorum loss")
+        for node in nodes:
+            with self.assertRaisesRegex(AssertionError, "mv: cannot move"):
+                node.shell(set_aside)
+            node.shell("mv /var/lib/pawl.old /var/lib/pawl.older\n" + set_aside)
+        nodes[2].shell("cp -r /var/lib/pawl.old .")
+        self.assertIn("writes may be missing", first.shell('scp() { cp -r /mnt/c/pawl.old "$3"; }\n' + recover))
+        self.assertEqual("500000 invoices", first.shell("cat /var/lib/pawl/recovered-sequences"))
+        for node in nodes:
+            node.shell(start)
+        first.shell(resume.replace("500000", "600000"))
+        first.wait_for("pawl health | grep 'tolerated: 1'")
+        self.assertIn("next invoices 600000", nodes[2].shell("pawl next-sequence invoices"))
 
     def test_restarts_until_the_address_exists(self):
         node = self.node("a")
