@@ -169,7 +169,9 @@ TEST(Runs, EveryShippedScenarioIsCleanAndNotEmpty) {
       EXPECT_EQ(result.unknown, "") << file.path() << " seed " << result.seed;
       const bool has_peers = result.figure("messages") > 0;
       EXPECT_EQ(result.figure("promises") > 0, has_peers);
-      EXPECT_GT(result.figure("digests compared"), 0U);
+      // One node that starts once has each state only once, so there is nothing to compare it with.
+      if (has_peers || result.figure("starts") > 1)
+        EXPECT_GT(result.figure("digests compared"), 0U) << file.path() << " seed " << result.seed;
     });
   }
 }
