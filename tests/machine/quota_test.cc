@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/machine/store/key_table.h"
+#include "tests/machine/store_story.h"
 #include "tests/machine/story.h"
 
 namespace pawl::machine {
@@ -36,6 +38,40 @@ TEST(Quota, WhoHasSomethingGoesOn) {
   EXPECT_TRUE(fits(transaction));
   transaction.steps.emplace_back(SequenceCreate{"missing", {}});
   EXPECT_FALSE(fits(transaction));
+}
+
+/// Every transaction of three of these steps, on a key with and without a time to live.
+TEST(Quota, AFullQuotaAdmitsNoStepsThatAddData) {
+  using store::operation;
+  const Bytes seven("7");
+  const Bytes other("8");
+  const Bytes longer(std::string(50, '1'));
+  const std::vector<StoreOperation> steps = {
+      operation({store::DeleteKeyRequest{.key = "k"}}),
+      operation({store::DeleteKeyRequest{.key = "k", .if_value = seven}}),
+      operation({store::SetKeyRequest{.key = "k", .value = seven}}),
+      operation({store::SetKeyRequest{.key = "k", .value = Bytes("1"), .if_value = seven}}),
+      operation({store::SetKeyRequest{.key = "k", .value = longer, .if_value = seven}}),
+      operation({store::SetKeyRequest{.key = "k", .value = longer, .if_value = other}}),
+      operation({store::ExtendKeyRequest{.key = "k", .ttl_ms = 60'000}}),
+      operation({store::ExtendKeyRequest{.key = "k", .persist = true}}),
+      operation({store::IncrementKeyRequest{.key = "k", .delta = "-3"}}),
+      operation({store::AppendKeyRequest{.key = "k", .value = Bytes("0")}})};
+  const std::size_t count = steps.size();
+  std::uint64_t admitted = 0;
+  for (const std::uint64_t ttl_ms : {0U, 60'000U}) {
+    for (std::size_t i = 0; i < count * count * count; ++i) {
+      store::StoreStory story;
+      ASSERT_TRUE(story.run({store::SetKeyRequest{.key = "k", .value = seven, .ttl_ms = ttl_ms}}));
+      const Transaction transaction{{},
+                                    {steps[i / count / count], steps[i / count % count], steps[i % count]}};
+      if (!story.machine.has_room_for_keys({{}, transaction}, kNoRoom)) continue;
+      const std::uint64_t before = story.machine.keys().space("").key_bytes();
+      if (story.submit(transaction)) ++admitted;
+      EXPECT_LE(story.machine.keys().space("").key_bytes(), before) << "steps " << i << ", ttl " << ttl_ms;
+    }
+  }
+  EXPECT_GT(admitted, 500U);
 }
 
 TEST(Quota, WhatWentTakesNothing) {

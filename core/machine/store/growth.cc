@@ -27,8 +27,17 @@ std::uint64_t brought_by(const KeyTable& keys, const ImportRequest& step) {
 
 }  // namespace
 
+std::optional<Growth::Size> Growth::either(const std::optional<Size>& a, const std::optional<Size>& b) {
+  if (!a && !b) return std::nullopt;
+  const Size first = a.value_or(Size{});
+  const Size second = b.value_or(Size{});
+  return Size{std::max(first.value_bytes, second.value_bytes), first.has_ttl || second.has_ttl,
+              first.has_session || second.has_session,
+              first.stored == second.stored ? first.stored : nullptr};
+}
+
 std::optional<Growth::Size> Growth::size_of(const KeyName& name) const {
-  if (const auto found = written_.find(name); found != written_.end()) return found->second;
+  if (const auto found = written_.find(name); found != written_.end()) return found->second.size;
   const Version* version = keys_.find(name.space, name.key);
   if (version == nullptr) return std::nullopt;
   return Size{version->size(), version->expires().ns != 0, version->session() != nullptr, version};
@@ -38,14 +47,17 @@ void Growth::write(KeyName name, std::optional<Size> after, bool is_certain, std
   const auto memory_of = [&](const std::optional<Size>& it) {
     return it ? key_memory(name.key.size(), it->value_bytes, it->has_ttl || it->has_session) : 0;
   };
-  const std::uint64_t before = memory_of(size_of(name));
+  const std::optional<Size> size = size_of(name);
+  const auto earlier = written_.find(name);
+  const std::uint64_t before = earlier != written_.end() ? earlier->second.memory : memory_of(size);
   // There the replaced version stays, and counts. A deletion is what makes a compaction possible.
   const bool keeps_history = keys_.space(name.space).head().manual;
   if (keeps_history && after) return grow(brought);
-  if (keeps_history || (!is_certain && memory_of(after) <= before)) return;
-  change_ += static_cast<std::int64_t>(memory_of(after)) - static_cast<std::int64_t>(before);
-  brought_ += brought;
-  written_.insert_or_assign(std::move(name), after);
+  if (keeps_history) return;
+  const std::uint64_t memory = is_certain ? memory_of(after) : std::max(before, memory_of(after));
+  change_ += static_cast<std::int64_t>(memory) - static_cast<std::int64_t>(before);
+  if (is_certain || memory > before) brought_ += brought;
+  written_.insert_or_assign(std::move(name), Written{is_certain ? after : either(size, after), memory});
 }
 
 /// For what no deletion in the same request is set against.

@@ -26,14 +26,21 @@ class Growth {
   std::uint64_t bytes() const { return change_ > 0 ? brought_ : 0; }
 
  private:
-  /// A key after the steps so far.
+  /// A key after the steps so far. If one of them may not happen, each field covers both outcomes.
   struct Size {
     std::uint64_t value_bytes = 0;
     bool has_ttl = false;
     bool has_session = false;
-    /// Null once a step has written the value.
+    /// Null once a step may have changed the value.
     const Version* stored = nullptr;
   };
+  struct Written {
+    std::optional<Size> size;
+    /// The most memory that the key can take now.
+    std::uint64_t memory = 0;
+  };
+
+  static std::optional<Size> either(const std::optional<Size>& a, const std::optional<Size>& b);
 
   std::optional<Size> size_of(const KeyName& name) const;
   /// A write that may not happen frees nothing.
@@ -48,7 +55,7 @@ class Growth {
 
   const KeyTable& keys_;
   const machine::SequenceTable& sequences_;
-  std::map<KeyName, std::optional<Size>> written_;
+  std::map<KeyName, Written> written_;
   std::int64_t change_ = 0;
   std::uint64_t brought_ = 0;
 };
