@@ -72,12 +72,13 @@ std::string_view value_name_of(const bool* /*place*/) { return ""; }
 std::string_view value_name_of(const std::string* /*place*/) { return "TEXT"; }
 std::string_view value_name_of(const std::vector<std::string>* /*place*/) { return "TEXT..."; }
 
+constexpr std::uint32_t kShownBoundMax = 100'000;
+
 /// Empty for a bound that only guards against overflow.
 std::string range_of(const Option& option) {
-  constexpr std::uint32_t kShownMax = 100'000;
   return std::visit(Overloaded{[](auto* /*place*/) { return std::string(); },
                                []<class Value, class Place>(const Bounded<Value, Place>& number) {
-                                 return number.max > kShownMax
+                                 return number.max > kShownBoundMax
                                             ? std::string()
                                             : fmt::format("; {} to {}", number.min, number.max);
                                }},

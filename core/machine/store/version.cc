@@ -12,7 +12,8 @@ bool is_large_value(const Bytes& value) { return value.size() > kSmallValueBytes
 
 }  // namespace
 
-constinit const Version::Extras Version::kNoExtras{};
+// Not constinit, because g++ 12 refuses the temporaries of the members' initializers.
+const Version::Extras Version::kNoExtras{};
 
 // The row writer's thread shares versions, so these count as std::shared_ptr does.
 void add_reference(const Version* version) noexcept {
