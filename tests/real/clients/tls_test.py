@@ -128,7 +128,8 @@ class Secured(TlsTest):
     def test_node_without_a_certificate_names_its_mistake(self):
         plain, joiner = (self.new_cluster(1).nodes[0] for _ in range(2))
         at = joiner.command.index("--members")
-        joiner.command[at:at + 2] = ["--join", plain.command[plain.command.index("--peer") + 1], *self.ours.flags("node-1")]
+        address = plain.command[plain.command.index("--peer") + 1]
+        joiner.command[at:at + 2] = ["--join", address, *self.ours.flags("node-1")]
         plain.start()
         joiner.start()
         await_log(plain, "the caller uses TLS, but this node has no --tls-cert")
