@@ -90,7 +90,7 @@ add_subdirectory(tls)
 
 add_library(pawl_sanitizer OBJECT sanitizer.cc)
 target_link_libraries(pawl_sanitizer PRIVATE pawl_warnings)
-pawl_program(pawld daemon.cc data_directory.cc host/node_options.cc edges/client_ports.cc edges/settings.cc pawld.cc shutdown.cc supervision.cc LIBS pawl_sanitizer pawl_real_offline pawl_real_resp pawl_real_pages pawl_real_grpc pawl_real_etcd_port pawl_real_rest pawl_real_host)
+pawl_program(pawld daemon.cc data_directory.cc host/node_options.cc edges/client_ports.cc edges/reserved_ports.cc edges/settings.cc pawld.cc shutdown.cc supervision.cc LIBS pawl_sanitizer pawl_real_offline pawl_real_resp pawl_real_pages pawl_real_grpc pawl_real_etcd_port pawl_real_rest pawl_real_host)
 # An allocator that is made for many small values takes a tenth off a request. Sanitizers have their own.
 find_library(JEMALLOC jemalloc)
 if(JEMALLOC AND NOT PAWL_SANITIZE)

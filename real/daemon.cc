@@ -20,6 +20,7 @@
 #include "real/data_directory.h"
 #include "real/edges/client_ports.h"
 #include "real/edges/node_tls.h"
+#include "real/edges/reserved_ports.h"
 #include "real/healing/healer.h"
 #include "real/healing/outvoted.h"
 #include "real/healing/renewal.h"
@@ -256,7 +257,13 @@ class NodeRun {
 
 std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& read_again, const Log& log) {
   give_back_free_memory_in_time();
-  Config running = config;
+  const ReservedPorts reserved(config);
+  Config running = reserved.applied_to(config);
+  const ReadAgain read_fresh = [&] {
+    auto fresh = read_again();
+    if (fresh) *fresh = reserved.applied_to(*fresh);
+    return fresh;
+  };
   const auto tls = start_tls(config, log);
   if (!tls) return std::unexpected(tls.error());
   // Signals mean the same between two lives as within one.
@@ -266,7 +273,7 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
   bool is_asked_to_stop = false;
   signals.async_wait([&](const boost::system::error_code&, int) { is_asked_to_stop = true; });
   while (!is_asked_to_stop) {
-    const auto end = NodeRun(running, read_again, *tls, log).run();
+    const auto end = NodeRun(running, read_fresh, *tls, log).run();
     if (!end) return std::unexpected(end.error());
     if (*end == End::Left) break;
     between.poll();

@@ -1,9 +1,12 @@
 """pawld --dev, and the fixture that each library has for it. Usage: dev_server_test.py BIN"""
 
+import errno
 import json
 import os
 import pathlib
 import select
+import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -115,6 +118,26 @@ class Server(Test):
         self.assertEqual(set(json.loads(server.stdout.readline())), {"grpc", "resp", "rest", "http"})
         server.communicate()
         self.assertEqual(server.returncode, 0)
+
+    def test_a_restartable_server_keeps_its_ports_while_it_is_down(self):
+        endpoints = {}
+        for how in signal.SIGKILL, signal.SIGTERM, signal.SIGKILL:
+            ports = [f"--{name}={endpoint}" for name, endpoint in endpoints.items()]
+            server = self.start(BIN / "pawld", "--dev", "--dev-data=data", "--log=info", *ports)
+            started = json.loads(server.stdout.readline())
+            self.assertEqual(started, endpoints or started)
+            endpoints = started
+            server.send_signal(signal.SIGHUP)
+            self.assertTrue(any("configuration reloaded" in line for line in server.stderr))
+            server.send_signal(how)
+            self.assertNotIn("require a restart", server.stderr.read())
+            server.wait()
+            # Linux chooses only ports that a socket without SO_REUSEADDR could bind.
+            for name, endpoint in endpoints.items():
+                with self.subTest(name, how=how), socket.socket() as other:
+                    with self.assertRaises(OSError) as refusal:
+                        other.bind(("127.0.0.1", int(endpoint.split(":")[1])))
+                    self.assertEqual(refusal.exception.errno, errno.EADDRINUSE)
 
     def test_refuses_to_keep_data_or_join_others(self):
         for flag in "--data=x", "--storage=sqlite", "--members=1=127.0.0.1:1", "--join=127.0.0.1:1":
