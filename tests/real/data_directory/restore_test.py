@@ -51,18 +51,19 @@ class Restore(support.Test):
         return node
 
     def test_a_single_node_refuses_to_start_until_the_operator_decides(self):
-        for restore in RESTORES:
-            for is_live_backup, is_killed in ((False, True), (True, False)):
-                with self.subTest(restore=restore, is_live_backup=is_live_backup):
-                    node = self.node_ahead_of_its_backup(is_live_backup, is_killed)
-                    shell(node, restore)
-                    for _ in range(2):
-                        self.assertIn("pawld recover --stale", self.pawld(*node.command[1:], status=65))
-                    for confirm, value in (("never", 2), (None, 3)):
-                        support.set_flag(node, "--confirm", confirm)
-                        node.start()
-                        self.assertEqual(ask(node, "INCR orders"), value)
-                        stop(node)
+        cases = [(restore, is_live, not is_live) for restore in RESTORES for is_live in (False, True)]
+        cases += [(restore, False, is_killed) for restore in PARTIAL_RESTORES for is_killed in (False, True)]
+        for restore, is_live_backup, is_killed in cases:
+            with self.subTest(restore=restore, is_live_backup=is_live_backup, is_killed=is_killed):
+                node = self.node_ahead_of_its_backup(is_live_backup, is_killed)
+                shell(node, restore)
+                for _ in range(2):
+                    self.assertIn("pawld recover --stale", self.pawld(*node.command[1:], status=65))
+                for confirm, value in (("never", 2), (None, 3)):
+                    support.set_flag(node, "--confirm", confirm)
+                    node.start()
+                    self.assertEqual(ask(node, "INCR orders"), value)
+                    stop(node)
 
     def test_the_only_voter_refuses_to_start_although_it_has_a_learner(self):
         cluster = self.cluster(2)
@@ -82,11 +83,9 @@ class Restore(support.Test):
         self.assertIn("no other voter", self.pawld(*voter.command[1:], status=65))
 
     def test_timestamps_reveal_a_restore_that_leaves_the_marks_valid(self):
-        cases = [(restore, True, True) for restore in RESTORES[:4]]
-        cases += [(restore, False, is_killed) for restore in PARTIAL_RESTORES for is_killed in (False, True)]
-        for restore, is_live_backup, is_killed in cases:
-            with self.subTest(restore=restore, is_killed=is_killed):
-                node = self.node_ahead_of_its_backup(is_live_backup, is_killed)
+        for restore in RESTORES[:4]:
+            with self.subTest(restore=restore):
+                node = self.node_ahead_of_its_backup(is_live_backup=True, is_killed=True)
                 shell(node, restore)
                 node.start()
                 ask(node, "GET orders")
