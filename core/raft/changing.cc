@@ -62,6 +62,10 @@ bool Raft::is_caught_up(const Leader& leader, NodeId node) const {
          follower->match() >= everywhere_ && follower->match().value + kNearlyAll >= log_.last_index().value;
 }
 
+const MembersSince& Raft::proven_members() const {
+  return memberships_.since(std::max(commit_, memberships_.surely_committed()));
+}
+
 bool Raft::has_log(NodeId member) const {
   const auto* leader = std::get_if<Leader>(&role_);
   return leader != nullptr && is_caught_up(*leader, member);

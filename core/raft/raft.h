@@ -194,6 +194,9 @@ class Raft {
   LogIndex members_since() const { return memberships_.newest_index(); }
   /// Who belongs to it for certain: the newest ones that are committed here.
   const MembersSince& settled_members() const { return memberships_.since(commit_); }
+  /// The same, or newer ones that a later change proves to be committed. After a restart the commit index is
+  /// that of the checkpoint, and stays there until this node hears a leader.
+  const MembersSince& proven_members() const;
 
   /// Whether this node has stood by, and got no state since: the state machine is to hold nothing then.
   bool is_hollow() const { return memberships_.oldest().is_bystander(options_.self); }

@@ -205,10 +205,10 @@ Ordered Host::obey(const Order& order) {
 /// The log says who belongs to the cluster, and the connections follow it.
 void Host::follow_members() {
   const raft::Raft& raft = this->raft();
-  if (raft.members() == followed_ && raft.settled_members().members == followed_settled_) return;
+  if (raft.members() == followed_ && raft.proven_members().members == followed_settled_) return;
   followed_ = raft.members();
-  followed_settled_ = raft.settled_members().members;
-  settings_.members = mail_->follow(followed_, raft.settled_members());
+  followed_settled_ = raft.proven_members().members;
+  settings_.members = mail_->follow(followed_, raft.proven_members());
 }
 
 /// Whether nobody else votes: there is nobody to hand over to, or to wait for.

@@ -5,4 +5,4 @@ pawl_test(raft_interaction_test disk.cc environment.cc interaction_test.cc rende
           LIBS pawl_raft fmt::fmt LABELS core)
 pawl_test(raft_safety_test chaos.cc disk.cc render.cc safety_test.cc LIBS pawl_raft fmt::fmt rapidcheck rapidcheck_gtest
           LABELS core)
-pawl_test(raft_parts_test limits_test.cc log_test.cc quorum_test.cc LIBS pawl_raft LABELS core)
+pawl_test(raft_parts_test limits_test.cc log_test.cc proven_members_test.cc quorum_test.cc LIBS pawl_raft LABELS core)

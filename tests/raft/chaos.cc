@@ -211,6 +211,8 @@ void Chaos::take(Machine& it) {
     if (const auto* lost = std::get_if<FollowerLostEntries>(&event))
       fail(fmt::format("{} says that {} lost entries", it.id.value, lost->follower.value));
   for (const Entry& entry : output.committed) check_committed(it, entry);
+  if (const LogIndex proven = it.raft->proven_members().since; proven.value > committed_.size())
+    fail(fmt::format("{} takes the members of entry {} for committed", it.id.value, proven.value));
   for (const ReadReady& ready : output.reads) check_read(it, ready);
   it.members = it.raft->members();
   if (output.write.compact_to) ++compactions_;

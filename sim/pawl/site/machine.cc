@@ -199,9 +199,9 @@ node::NodeEffects Machine::step_node(Now now, Choices& choices) {
   node::NodeEffects did = node_->step(now, std::exchange(inputs_, {}), choices);
   node_wakes_at_ = did.wake_at;
   const raft::Raft& raft = node_->group(kFirstGroup).raft();
-  if (raft.members() != followed_.first || raft.settled_members().members != followed_.second) {
-    followed_ = {raft.members(), raft.settled_members().members};
-    others_->follow(raft.members(), raft.settled_members());
+  if (raft.members() != followed_.first || raft.proven_members().members != followed_.second) {
+    followed_ = {raft.members(), raft.proven_members().members};
+    others_->follow(raft.members(), raft.proven_members());
     has_followed_ = true;
   }
   return did;

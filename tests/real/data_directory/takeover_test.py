@@ -156,7 +156,8 @@ class Quick(Takeover):
                 self.check_wiped_founders(*row)
 
     def test_stray_restores(self):
-        for row in ("restore", "an earlier restore", "localhost", False), ("recover", "its source", "127.0.0.1", True):
+        for row in (("restore", "an earlier restore", "localhost", False), ("recover", "its source", "127.0.0.1", True),
+                    ("restore", "an earlier restore", "127.0.0.1", True)):
             with self.subTest(row):
                 self.check_stray(*row)
 
