@@ -11,26 +11,14 @@
 namespace pawl::node {
 namespace {
 
-/// The commit index is not stored, so after a start it is that of the checkpoint. But a membership that
-/// another follows in the log is committed too. Without it, members that all restart would await a replaced
-/// one forever.
-raft::MembersSince surely_settled(const raft::Raft& raft) {
-  const raft::MembersSince& settled = raft.settled_members();
-  for (LogIndex index = raft.members_since(); index > settled.since.next();) {
-    index = index.previous();
-    const raft::Entry* entry = raft.entry_at(index);
-    if (entry == nullptr || entry->members == nullptr) continue;
-    PAWL_SOMETIMES("node.log-shows-a-membership-to-be-committed");
-    return {.since = index, .members = *entry->members};
-  }
-  return settled;
-}
-
+/// By their commit index alone, nodes that all restart would await a replaced one forever.
 Reached how_far_is(const raft::Raft& raft) {
+  PAWL_SOMETIMES("node.log-shows-a-membership-to-be-committed",
+                 raft.proven_members().since > raft.settled_members().since);
   const LogIndex durable = raft.status().durable;
   return {.term = raft.term(),
           .last = {raft.term_at(durable).value_or(Term{}), durable},
-          .settled = surely_settled(raft),
+          .settled = raft.proven_members(),
           .newest = {.since = raft.members_since(), .members = raft.members()}};
 }
 
