@@ -42,7 +42,8 @@ def ask_once(node, command, timeout_s=10):
 def ask(node, command):
     """Retries until the cluster serves. Give a write a KEY unless the cluster has one node."""
     deadline = time.monotonic() + 60
-    while (reply := ask_once(node, command)) in TRANSIENT:
+    # One attempt may use all the time. A node that is slow to start would otherwise apply the write once per attempt.
+    while (reply := ask_once(node, command, max(deadline - time.monotonic(), 0.1))) in TRANSIENT:
         if not node.is_running() or time.monotonic() > deadline:
             raise AssertionError(f"{command}: {reply}\n{node.log_tail()}")
         time.sleep(0.02)
