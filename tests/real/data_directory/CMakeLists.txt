@@ -40,6 +40,12 @@ add_test(NAME full_cluster_campaign
 set_tests_properties(full_cluster_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 quick_and_long(scheduled_backup Long)
 quick_and_long(offline_faults Long)
+# Each of these starts pawld about a thousand times.
+set(offline_faults_test Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/offline_faults_test.py ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME offline_faults_rocksdb_campaign COMMAND ${offline_faults_test} IntoRocksDb)
+add_test(NAME offline_faults_sqlite_campaign COMMAND ${offline_faults_test} IntoSqlite)
+set_tests_properties(offline_faults_rocksdb_campaign offline_faults_sqlite_campaign
+                     PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)
 quick_and_long(takeover Long)
 quick_and_long(upload Long)
 quick_and_long(regroup Long)

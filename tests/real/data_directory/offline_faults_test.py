@@ -118,14 +118,21 @@ class Quick(OfflineFaults):
                    lambda: self.assertFalse(self.target.exists()))
 
 
-class Long(OfflineFaults):
+class IntoRocksDb(OfflineFaults):
+    storage = "rocksdb"
+
     def test_restore_and_recover(self):
         old = self.old_node()
         old.kill()
-        for storage in "rocksdb", "sqlite":
-            self.check_rebuilding(["restore"], self.file, storage)
-            self.check_rebuilding(["recover"], old.data, storage)
+        self.check_rebuilding(["restore"], self.file, self.storage)
+        self.check_rebuilding(["recover"], old.data, self.storage)
 
+
+class IntoSqlite(IntoRocksDb):
+    storage = "sqlite"
+
+
+class Long(OfflineFaults):
     def test_migrate(self):
         old = self.directory()
         archive.unpack("format1-1-killed", old)
