@@ -235,6 +235,27 @@ def signal_senders():
 
 @case
 @in_child
+def signals_by_descriptor():
+    own = os.getpid()
+    block(SIGUSR1)
+    directory, seen = os.open("/proc/self", os.O_DIRECTORY), []
+    queued = struct.pack("iiixxxxiIq", SIGUSR1, 0, -1, own, os.getuid(), 9).ljust(128, b"\0")
+    for request in None, queued:
+        result = call(424, directory, SIGUSR1, request, 0)
+        info = signal.sigwaitinfo([SIGUSR1])
+        seen.append((result, info.si_code, info.si_pid == own))
+    seen += [call(424, directory, *rest) for rest in ((0, None, 0), (99, None, 0), (signal.SIGUSR2, queued, 0))]
+    for path, flags in ("/proc/self/fd", 0), ("/proc/self", os.O_PATH), (".", 0):
+        seen.append(call(424, os.open(path, flags), 0, None, 0))
+    child = spawn(lambda: time.sleep(60))
+    directory = os.open(f"/proc/{child}", os.O_DIRECTORY)
+    for flags in os.WNOWAIT, 0:
+        seen += [call(424, directory, SIGKILL, None, 0), os.waitid(os.P_PID, child, os.WEXITED | flags).si_status]
+    return seen, call(424, directory, 0, None, 0), call(424, 999, 0, None, 0)
+
+
+@case
+@in_child
 def handlers_see_the_sender():
     seen = []
     handler = ctypes.CFUNCTYPE(None, ctypes.c_int, ctypes.POINTER(ctypes.c_int), ctypes.c_void_p)(
