@@ -25,7 +25,7 @@ endif()
 
 pawl_library(pawl_sim_disk
   disk/data_directory.cc disk/disk_image.cc disk/file_content.cc disk/file_table.cc disk/live_names.cc disk/losses.cc
-  disk/names.cc disk/temporary_directory.cc disk/written_ranges.cc
+  disk/names.cc disk/temporary_directory.cc disk/write_backs.cc disk/written_ranges.cc
   LIBS pawl_sim)
 
 pawl_library(pawl_maelstrom

@@ -24,7 +24,7 @@ class Program(typing.NamedTuple):
     driver_count: int
     model: str
     bugs: str
-    # These are no bugs on ext4.
+    # These run under POSIX rules, because ext4 hides them or makes them rare.
     posix_bugs: str = ""
 
 
@@ -90,9 +90,9 @@ class ClassicBugs(SimTest):
                 code, output = self.campaign(name, "", runs, f"--file-system {rules}")
                 self.assertEqual(0, code, output)
 
-    def check_verdict(self, name, bug):
+    def check_verdict(self, name, bug, flags=""):
         with self.subTest(bug):
-            self.assertRegex(self.campaign(name, bug, 20)[1], f"VIOLATION .*{VERDICTS[name, bug]}")
+            self.assertRegex(self.campaign(name, bug, 20, flags)[1], f"VIOLATION .*{VERDICTS[name, bug]}")
 
 
 class Quick(ClassicBugs):
@@ -105,6 +105,9 @@ class Slow(ClassicBugs):
     def test_verdicts_name_the_file_and_the_missing_call(self):
         for name, bug in VERDICTS:
             self.check_verdict(name, bug)
+
+    def test_a_rename_without_fsync_is_also_found_on_ext4(self):
+        self.check_verdict("snapshot_store.py", "rename-without-fsync", "--file-system ext4")
 
     def test_no_twin_is_accused(self):
         for name in PROGRAMS:

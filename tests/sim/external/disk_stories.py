@@ -7,6 +7,7 @@ import json
 import mmap
 import os
 import sys
+import time
 
 PAGE = 4096
 OLD, NEW = b"o" * PAGE, b"n" * PAGE
@@ -20,6 +21,11 @@ def write(name, data, flags=os.O_TRUNC, offset=0):
 
 def sync_directory(name="."):
     os.fsync(os.open(name, os.O_RDONLY))
+
+
+def replace():
+    write("new", NEW)
+    os.rename("new", "file")
 
 
 def msync_one_page():
@@ -40,8 +46,11 @@ STORIES = {
     "append_and_fdatasync": lambda: os.fdatasync(write("file", NEW, os.O_APPEND)),
     "new_file_and_fsync": lambda: os.fsync(write("new", NEW)),
     "new_file_and_directory_fsync": lambda: (write("new", NEW), sync_directory()),
-    "replace": lambda: (write("new", NEW), os.rename("new", "file")),
-    "replace_and_directory_fsync": lambda: (write("new", NEW), os.rename("new", "file"), sync_directory()),
+    "replace": replace,
+    "replace_and_directory_fsync": lambda: (replace(), sync_directory()),
+    "replace_and_both_fsyncs": lambda: (replace(), sync_directory(), os.fsync(os.open("file", os.O_RDONLY))),
+    "replace_and_late_directory_fsync": lambda: (replace(), time.sleep(0.11), sync_directory()),
+    "replace_and_two_commits": lambda: (replace(), sync_directory(), os.fdatasync(write("pages", NEW, os.O_APPEND))),
     "fsync_and_replace": lambda: (os.fsync(write("new", NEW)), os.rename("new", "file")),
     "rename_to_a_new_name": lambda: (write("new", NEW), os.rename("new", "other"), sync_directory()),
     "unlink": lambda: os.unlink("file"),

@@ -15,7 +15,7 @@ from harness import HERE, PYTHON, main  # noqa: E402
 from servers_test import ATTEMPT, ServerTest, block, driver, python, server  # noqa: E402
 
 STORIES = HERE / "disk_stories.py"
-# Of the files `file`, `new`, `other` and `pages`, each page is old, new or torn.
+# Of the files `file`, `new`, `other` and `pages`, each page is old, new, torn or zeros.
 STATES = {
     "unsynced": {"file=o", "file=n", "file=t"},
     "fsync": {"file=n"},
@@ -23,7 +23,8 @@ STATES = {
     "new_file_and_fsync": {"file=o new=n"},
     "new_file_and_directory_fsync": {"file=o new=", "file=o new=n", "file=o new=t"},
     "replace": {"file=o", "file=o new=n", "file=n"},
-    "replace_and_directory_fsync": {"file=n"},
+    "replace_and_directory_fsync": {"file=n", "file=0"},
+    "replace_and_both_fsyncs": {"file=n"},
     "fsync_and_replace": {"file=o new=n", "file=n"},
     "rename_to_a_new_name": {"file=o other=", "file=o other=n", "file=o other=t"},
     "unlink": {"file=o", ""},
@@ -33,11 +34,16 @@ STATES = {
     "unlink_and_overwrite": {"file=n", "file=n pages=oo"},
     "unlink_and_fill_a_hole": {"pages=nn"},
     "rewrite_and_close": {"file=o", "file=", "file=n", "file=t"},
-    "rewrite_close_and_directory_fsync": {"file=n"},
+    "rewrite_close_and_directory_fsync": {"file=n", "file=0"},
     "rewrite_and_directory_fsync": {"file=o", "file=", "file=n", "file=t"},
     "truncate_and_fsync": {"file="},
     "msync_one_page": {"file=o pages=no", "file=o pages=nn", "file=o pages=nt"},
     "dsync_one_page": {"file=o pages=no", "file=o pages=nn", "file=o pages=nt"},
+}
+# On a real disk, these depend on how long the write-back takes.
+WITH_A_FAST_DISK = {
+    "replace_and_late_directory_fsync": {"file=n"},
+    "replace_and_two_commits": {"file=n pages=n"},
 }
 LISTEN = python("import socket; s = socket.create_server(('', 80))\nwhile True: s.accept()[0].send(b'x')")
 
@@ -54,7 +60,7 @@ def fault(kind, lasts_ms):
 class Rules(ServerTest):
     def test_what_a_power_cut_leaves(self):
         run = f"{shlex.join(PYTHON)} /data/disk_stories.py"
-        for story, states in STATES.items():
+        for story, states in (STATES | WITH_A_FAST_DISK).items():
             with self.subTest(story):
                 command = (f"[ -d w ] && (cd w; {run} look {story}); rm -rf w; mkdir w; cd w; "
                            f"{run} prepare {story}; sync; {run} act {story}; exec {LISTEN}")
