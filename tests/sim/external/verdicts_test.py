@@ -79,6 +79,16 @@ class Quick(Verdicts):
                      r"serves-again .*read succeeded before, but all \d+ tries in the 4000 ms after the faults"),
                     ([answering("'ok'"), calling(), ONE_CRASH], 0, "run passed"))
 
+    def test_a_run_without_evidence_goes_on_after_the_faults(self):
+        for what, refused, function, warmup_ms in (
+                ("every write has failed", "write", "'read' if turn % 25 else 'write'", 3000),
+                ("every read has failed", "read", "'write' if turn % 25 else 'read'", 3000),
+                ("no read has been tried", "", "'write' if turn < 18 else 'read'", 400)):
+            with self.subTest(what):
+                self.scenario(answering(f"'fail' if request == '{refused}' and not again else 'ok'"),
+                              calling(function), ONE_CRASH, faults_ms=500, warmup_ms=warmup_ms)
+                self.sim("run s.textproto", says="0 violations, 0 unknown")
+
     def test_a_crash_leaves_a_core_file_and_a_stack(self):
         (self.directory / "crasher.c").write_text(CRASHER)
         subprocess.run(["cc", "-g", "-pthread", "-o", "crasher", "crasher.c"], cwd=self.directory, check=True)
