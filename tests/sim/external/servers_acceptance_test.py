@@ -39,9 +39,9 @@ class Examples(SimTest):
 
 
 class Repeats(Examples):
-    def assert_one_hash(self, text, runs=5):
+    def assert_one_hash(self, text, runs=5, flags=""):
         self.write(text)
-        hashes = {self.sim("hash s.textproto --seed 3", says=r"^3 [0-9a-f]{32}$") for _ in range(runs)}
+        hashes = {self.sim(f"hash s.textproto --seed 3 {flags}", says=r"^3 [0-9a-f]{32}$") for _ in range(runs)}
         self.assertEqual(1, len(hashes), hashes)
 
     def test_under_partitions_and_power_cuts(self):
@@ -49,7 +49,9 @@ class Repeats(Examples):
             with self.subTest(name):
                 text = self.example(name)
                 self.assertLessEqual(len(text.splitlines()), 25)
-                self.assert_one_hash(text if "kind: CRASH" in text else text + "fault { kind: CRASH }")
+                # Sentinel loses writes by design, in any seed with the right failover.
+                self.assert_one_hash(text if "kind: CRASH" in text else text + "fault { kind: CRASH }",
+                                     flags="--oracles-off valid-history" if name == "sentinel" else "")
 
     def test_with_tls(self):
         subprocess.run([BIN / "pawl", "certs", self.directory / "certs", "--node", "n1"], check=True,
