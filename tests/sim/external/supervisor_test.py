@@ -83,6 +83,13 @@ class Machine(SimTest):
                 self.compile("gcc", "echo.c", f"-fsanitize={sanitizer}")
                 self.passes(f"-w echo {ONE}", ["./node"])
 
+    def test_sanitized_builds_exit_with_their_own_status(self):
+        for sanitizer in ("thread", "address", "leak", "undefined"):
+            with self.subTest(sanitizer):
+                subprocess.run(["gcc", f"-fsanitize={sanitizer}", "-xc", "-o", "tool", "-"], cwd=self.directory,
+                               input="int main(void) { return 0; }", text=True, check=True)
+                self.passes(f"-w echo {ONE}", ["sh", "-c", f"./tool && {shlex.join(echo(''))}"])
+
     def test_a_woken_thread_may_take_the_lock_first(self):
         self.compile("gcc", "echo.c")
         (self.directory / "calm.textproto").write_text(
