@@ -33,6 +33,21 @@ class Popular(SimTest):
                 seconds = float(re.search(r"\(([\d.]+) s of processor", output)[1])
                 print(f"servers: {name} takes {seconds / runs:.0f} CPU seconds a seed", flush=True)
 
+    def test_every_consul_server_rejoins_after_it_loses_its_list_of_peers(self):
+        text = (EXAMPLES / "servers/popular/consul.textproto").read_text()
+        text = re.sub(r"(?m)^(span|fault) .*\n", "", text)
+        self.assertIn('"exec consul', text)
+        text = text.replace('"exec consul', '"rm -rf consul/serf; exec consul')
+        for host in "n1", "n2", "n3":
+            with self.subTest(host):
+                # A server has 20 s to become ready, which is less than the interval of Consul's own repair.
+                (self.directory / "s.textproto").write_text(text + f"""
+                    timeout_ms: 2000
+                    span {{ warmup_ms: 500 faults_ms: 2000 }}
+                    fault {{ kind: CRASH aim: NOW hosts: "{host}"
+                            every_ms {{ min: 1000 max: 1500 }} lasts_ms {{ min: 50 max: 300 }} }}""")
+                self.passes("s.textproto --runs 2 --jobs 2 --step-timeout 300", ())
+
     def test_postgresql_loses_a_commit_without_fsync(self):
         # Without fsync a power cut also empties the lock files, and would take a new table with it.
         (self.directory / "s.textproto").write_text(r"""
