@@ -186,8 +186,19 @@ class AuthCall : public std::enable_shared_from_this<AuthCall> {
                                      outcome ? std::nullopt : std::optional(outcome.error()));
     if (!outcome) return fail(outcome.error());
     is_committed_ = true;
-    // The read's round of heartbeats also tells the followers of the commit.
-    read_revision();
+    announce_commit();
+  }
+
+  /// Followers learn of a commit from the next log entry, or else only from the next heartbeat. This appends
+  /// an entry that changes nothing. A read would not do, because it need not involve every follower.
+  void announce_commit() {
+    machine::Request request{{},
+                             store::operation({store::DeleteKeyRequest{
+                                 .space = std::string(auth::kPolicySpace), .key = auth::kAbsentRecord}})};
+    // The change is committed whether or not this succeeds.
+    gateway_.submit_unchecked(
+        {std::move(request), node::WhenNotLeader::Forward},
+        [self = shared_from_this()](const Answered&) { self->read_revision(); }, deadline_);
   }
 
   Gateway& gateway_;

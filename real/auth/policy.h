@@ -28,6 +28,8 @@ inline constexpr std::string_view kPolicySpace = "pawl.auth.12129";
 inline constexpr std::string_view kAllSpaces = "*";
 inline constexpr const char* kAdminRole = "admin";
 inline constexpr const char* kEnabledRecord = "enabled";
+/// No record has this key, so deleting it changes nothing.
+inline constexpr const char* kAbsentRecord = "absent";
 
 enum class Right : std::uint8_t { Read, Write, Allocate, Lock, Admin, Backup };
 inline constexpr std::array<std::string_view, 6> kRightNames{"read", "write", "allocate",
