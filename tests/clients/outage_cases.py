@@ -35,11 +35,12 @@ class Outages(Case):
         wait_for(lambda: tried_each(proxy, known, times=2), "the client did not try every node")
         began = time.monotonic()
         time.sleep(10)
-        ages = [at - began for at, _ in proxy.accepted[known:]]
+        tried = [target for at, target in proxy.accepted[known:] if 5 < at - began < 10]
         proxy.heal()
         reaches_every_watch("after")
         self.assertCountEqual([int(it.result()["value"]) for it in calls], range(1, 11))
-        self.assertLessEqual(sum(5 < age < 10 for age in ages), 10 * len(proxy.targets))
+        # Each pause is at least an eighth of the outage so far. So six rounds fit, and the end of an earlier one.
+        self.assertLessEqual(max(tried.count(it) for it in proxy.targets), 7)
 
     def test_first_retries_are_fast(self):
         proxy, client = self.proxied()

@@ -72,7 +72,9 @@ internal sealed class Connection : IDisposable
         AuthenticationHeaderValue? login, Action onSend, CancellationToken cancel)
     {
         using var message = new HttpRequestMessage(request.Method, new Uri(Node.Endpoint + request.Target, Verbatim));
-        if (request.Method != HttpMethod.Get) message.Content = new ObservedContent(request.Body, onSend);
+        // Without content, the handler would repeat a failed probe on up to three more connections.
+        if (request.Method != HttpMethod.Get || request == speaking.Probe)
+            message.Content = new ObservedContent(request.Body, onSend);
         message.Headers.Authorization = login;
         speaking.AddHeaders(message);
         return await http.SendAsync(message, cancel).ConfigureAwait(false);

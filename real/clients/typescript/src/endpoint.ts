@@ -42,6 +42,21 @@ function channelCredentials(host: string, pem: Pem | undefined, handshakes: Set<
   return credentials;
 }
 
+/** gRPC would otherwise repeat a failed connection after its channel was closed, and never close the new one. */
+function withoutLateReconnect(credentials: grpc.ChannelCredentials): grpc.ChannelCredentials {
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...settings) => {
+    const connector = createConnector(...settings);
+    const destroy = connector.destroy.bind(connector);
+    connector.destroy = () => {
+      connector.waitForReady = () => Promise.reject(new Error("the channel is closed"));
+      destroy();
+    };
+    return connector;
+  };
+  return credentials;
+}
+
 /** The options that gRPC itself derives from `http_proxy`. */
 function tunnelOptions(address: string, { username, password }: URL): grpc.ChannelOptions {
   return {
@@ -62,7 +77,8 @@ export class Endpoint {
     const { address } = node;
     const host = hostOf(address);
     const target = proxy ? `${proxy.hostname}:${proxy.port || 80}` : node.target;
-    this.#client = new grpc.Client(`dns:${target}`, channelCredentials(host, credentials.pem, this.#handshakes), {
+    const security = withoutLateReconnect(channelCredentials(host, credentials.pem, this.#handshakes));
+    this.#client = new grpc.Client(`dns:${target}`, security, {
       "grpc.enable_channelz": 0,
       "grpc.enable_http_proxy": 0,
       "grpc.max_receive_message_length": -1,
