@@ -168,6 +168,19 @@ def use_level_4(cluster: nodes.Cluster, name: str) -> list[Request]:
     return [finishes[1], *([f"GET /v1/{path}".replace("@", name)] for path in paths)]
 
 
+def use_level_5(cluster: nodes.Cluster, name: str) -> list[Request]:
+    """Versions with a patch, and the record of a range deletion that was compared with the history."""
+    node = cluster.nodes[0]
+    first = int(ok(node, f"PUT /v1/keys/{name}-patched", "x" * 2000)["revision"])
+    for offset in 100, 1990, 3000:
+        support.ask(node, f"SETRANGE {name}-patched {offset} changed-at-{offset}")
+    pawl(cluster, f"set {name}-range/a 1")
+    steps = [{"delete_range": {"prefix": b64(f"{name}-range/")}}]
+    deletion = ["POST /v1/transactions", {"steps": steps}, {"Idempotency-Key": f"{name}-range"}]
+    ok(node, *deletion)
+    return [deletion, [f"GET /v1/keys/{name}-patched"], [f"GET /v1/keys/{name}-patched?revision={first}"]]
+
+
 def make_export(prefix: str) -> None:
     """What `pawl export` writes, with the replies of a cluster that has imported it."""
     with one_node() as (cluster, node):
@@ -285,6 +298,7 @@ def make_directory(prefix: str, storage: str) -> None:
             pawl(cluster, "next-sequence numbers --create")
             continued += use_stream_ids(cluster, "stored")
             continued += use_level_4(cluster, "stored") if prefix != "format9" else []
+            continued += use_level_5(cluster, "stored") if prefix not in ("format9", "format10") else []
             write_blocks(node)
             stop_with_checkpoint(node)
             start(node)
@@ -294,6 +308,7 @@ def make_directory(prefix: str, storage: str) -> None:
         if prefix != "format8":
             continued += use_stream_ids(cluster, "logged")
             continued += use_level_4(cluster, "logged") if prefix != "format9" else []
+            continued += use_level_5(cluster, "logged") if prefix not in ("format9", "format10") else []
         reads += write_data(cluster, "logged")
         continued += begin_client_work(node, "logged")
         continued += [[f"PUT /v1/keys/{name}/queue/n?sequential", "two"] for name in ("stored", "logged")]

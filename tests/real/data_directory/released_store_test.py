@@ -70,17 +70,19 @@ class ReleasedStore(support.Test):
         self.check("backup")
 
     def test_export(self) -> None:
-        cluster = self.cluster(1)
-        node = add_ports(cluster)
-        replies = archive.unpack("format10-export", cluster.folder)
-        start(node)
-        done = cluster.ask("--timeout", "50", "import", str(cluster.folder / "export.jsonl"), "--skip", "10")
-        self.assertEqual(done.returncode, 0, done)
-        for request, released in replies:
-            self.assertEqual(released_fields(call(node, *request)[1], released), released)
+        for fixture in "format10-export", "format11-export":
+            cluster = self.cluster(1)
+            node = add_ports(cluster)
+            replies = archive.unpack(fixture, cluster.folder)
+            start(node)
+            done = cluster.ask("--timeout", "50", "import", str(cluster.folder / "export.jsonl"), "--skip", "10")
+            self.assertEqual(done.returncode, 0, done)
+            for request, released in replies:
+                self.assertEqual(released_fields(call(node, *request)[1], released), released)
 
     def test_suspensions_stay_in_force_until_they_are_ended(self) -> None:
-        for fixture, source in itertools.product(("format9-suspended", "format10-suspended"), ("directory", "backup")):
+        fixtures = "format9-suspended", "format10-suspended", "format11-suspended"
+        for fixture, source in itertools.product(fixtures, ("directory", "backup")):
             cluster = self.cluster(1)
             node = add_ports(cluster)
             replies = archive.unpack(fixture, cluster.folder)

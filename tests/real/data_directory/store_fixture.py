@@ -23,8 +23,8 @@ def at_time_of_writing(directory: pathlib.Path) -> dict[str, str]:
 
 
 def add_ports(cluster: support.nodes.Cluster) -> support.nodes.Node:
-    """Returns the only node, with REST and etcd ports."""
-    (node,) = cluster.nodes
+    """Returns the first node, with REST and etcd ports."""
+    node = cluster.nodes[0]
     node.serve_rest()
     support.set_flag(node, "--etcd", f"{support.nodes.LOOPBACK}:{support.nodes.free_ports(1)[0]}")
     return node
