@@ -104,10 +104,9 @@ std::optional<std::vector<EventPosition>> decode_cursor(std::uint64_t scope, std
   return positions;
 }
 
-std::string CursorFormat::write(const Scope& scope, std::span<const EventPosition> positions) const {
-  if (level < kUndoLevel) return encode_cursor(scope.with_groups, positions);
+std::string CursorFormat::write(Scope scope, std::span<const EventPosition> positions) const {
   return cluster_prefix(short_hash(cluster)) +
-         encode_cursor(scope_in(short_hash(cluster), scope.alone), positions);
+         encode_cursor(scope_in(short_hash(cluster), scope.hash), positions);
 }
 
 std::expected<std::vector<EventPosition>, Error> CursorFormat::read(const WatchSpec& spec,
@@ -115,9 +114,7 @@ std::expected<std::vector<EventPosition>, Error> CursorFormat::read(const WatchS
   const std::size_t count = watched_groups(spec, groups).size();
   if (!text.starts_with(kClusterCursorVersion)) {
     if (auto positions = decode_cursor(cursor_scope(spec, groups), count, text)) return *std::move(positions);
-    // The number of groups can change only at this level.
-    return level >= kUndoLevel && fits_another_group_count(spec, text) ? foreign_cursor()
-                                                                       : malformed_cursor();
+    return fits_another_group_count(spec, text) ? foreign_cursor() : malformed_cursor();
   }
   std::string_view rest = text.substr(1);
   const std::optional<std::uint64_t> owner = take_cursor_number(rest);

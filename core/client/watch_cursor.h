@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "core/base/error.h"
-#include "core/base/feature_level.h"
 #include "core/client/watch_selection.h"
 
 namespace pawl::client {
@@ -29,21 +28,19 @@ std::string encode_cursor(std::uint64_t scope, std::span<const EventPosition> po
 std::optional<std::vector<EventPosition>> decode_cursor(std::uint64_t scope, std::size_t count,
                                                         std::string_view text);
 
-/// Writes and reads the cursors of one cluster. From feature level 5 on they name it; until then a node of an
-/// earlier release may have to read them. Both forms are always read.
+/// Writes and reads the cursors of one cluster. They name it. Clients may have stored cursors from before
+/// release 0.4.0, which do not, so those are read too.
 struct CursorFormat {
   std::uint64_t groups = 1;
   /// A hash of the cluster's name.
   std::uint64_t cluster = 0;
-  FeatureLevel level = kBaseLevel;
 
   /// Compute it once for a watch, and pass it to write().
   struct Scope {
-    std::uint64_t with_groups = 0;
-    std::uint64_t alone = 0;
+    std::uint64_t hash = 0;
   };
-  Scope scope_of(const WatchSpec& spec) const { return {cursor_scope(spec, groups), cursor_scope(spec, 0)}; }
-  std::string write(const Scope& scope, std::span<const EventPosition> positions) const;
+  static Scope scope_of(const WatchSpec& spec) { return {cursor_scope(spec, 0)}; }
+  std::string write(Scope scope, std::span<const EventPosition> positions) const;
   /// One position for each watched group. The error is Compacted if the cursor is another cluster's.
   std::expected<std::vector<EventPosition>, Error> read(const WatchSpec& spec, std::string_view text) const;
 };

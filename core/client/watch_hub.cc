@@ -49,7 +49,7 @@ std::expected<WatchHub::Watcher, Error> WatchHub::make_watcher(WatchId id, Watch
 
   Watcher watcher;
   watcher.id = id;
-  watcher.scope = cursors_.scope_of(spec);
+  watcher.scope = CursorFormat::scope_of(spec);
   const auto starts = spec.cursor.empty() ? std::vector(groups.size(), EventPosition{spec.from_revision, 0})
                                           : cursors_.read(spec, spec.cursor);
   if (!starts) return std::unexpected(starts.error());

@@ -71,7 +71,6 @@ class WatchHub {
   WatchHub& operator=(WatchHub&&) = default;
 
   void set_options(const WatchOptions& options) { options_ = options; }
-  void raise_level(FeatureLevel level) { cursors_.level = std::max(cursors_.level, level); }
 
   /// An invalid watch is reported as a WatchEnd.
   void add(WatchId id, WatchSpec spec, Instant now);

@@ -69,8 +69,8 @@ std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::
   if (other_clusters_.has(connection)) return std::unexpected(Rebuff::OtherCluster);
   if (membership_.is_kin(greeting.birth.record) && greeting.groups != membership_.known().groups)
     return std::unexpected(Rebuff::OtherGroups);
-  PAWL_SOMETIMES("identity.old-version-is-refused", !is_compatible(greeting.levels));
-  if (!is_compatible(greeting.levels)) return std::unexpected(Rebuff::OtherLevel);
+  PAWL_SOMETIMES("identity.old-version-is-refused", !is_compatible(greeting));
+  if (!is_compatible(greeting)) return std::unexpected(Rebuff::OtherLevel);
   put_in_its_place(greeting, host);
   Speaker speaker{std::move(greeting), std::move(place)};
   const wire::Greeting& said = speaker.greeting;
@@ -115,7 +115,7 @@ void Acquaintances::listen_anew() {
   const bool was_held = membership_.is_held();
   voices_.clear();
   for (const auto& [connection, speaker] : speakers_) {
-    if (!is_compatible(speaker.greeting.levels)) continue;
+    if (!is_compatible(speaker.greeting)) continue;
     if (membership_.is_foreign(speaker.greeting.birth.record)) continue;
     Connection& voice = voices_.try_emplace(speaker.node(), connection).first->second;
     const wire::Greeting& earlier = speakers_.at(voice).greeting;
@@ -156,8 +156,7 @@ ClusterRank Acquaintances::own_rank() const {
   }
   return {.name = cluster_name(membership_.known().record),
           .source = membership_.known().source,
-          .votes_alone = has_one_voter(newest.members),
-          .version = own_.levels.supported};
+          .votes_alone = has_one_voter(newest.members)};
 }
 
 void Acquaintances::compare_with_rivals() {
@@ -212,7 +211,7 @@ std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, c
   if (yields() || delays_serving() || other_clusters_.has(connection)) return std::nullopt;
   const Speaker& speaker = speakers_.at(connection);
   const wire::Greeting& greeting = speaker.greeting;
-  if (!is_compatible(greeting.levels)) return std::nullopt;
+  if (!is_compatible(greeting)) return std::nullopt;
   // It may have greeted before this node knew its own cluster.
   if (!membership_.is_kin(greeting.birth.record) || overtaken_.contains(greeting.life)) return std::nullopt;
   Heard heard{.member = membership_.member_of(greeting.birth.from), .overtaken = {}};

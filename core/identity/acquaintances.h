@@ -40,7 +40,7 @@ enum class Rebuff : std::uint8_t {
   OtherCluster,
   OtherGroups,  ///< of this cluster, and takes it for one of another number of groups
   NoMember,     ///< and does not ask to become one; or it was overtaken
-  OtherLevel,   ///< one of the two does not support the feature level that the other requires
+  OtherLevel,   ///< one of the two does not serve at a feature level that the other accepts
   FormerPeer,   ///< its cluster counts this node as a member, but this node's data directory is empty
 };
 
@@ -155,14 +155,14 @@ class Acquaintances {
   wire::Levels own_levels() const;
   /// None if the member is not connected.
   std::optional<wire::Levels> levels_of(NodeId member) const;
-  bool is_compatible(const wire::Levels& peer) const;
+  bool is_compatible(const wire::Greeting& peer) const;
   void adopt_levels();
   void choose_initial_level();
 
   Membership membership_;
   wire::Greeting own_;
   std::optional<std::uint64_t> given_groups_;
-  FeatureLevel bootstrap_level_ = kBaseLevel;
+  FeatureLevel bootstrap_level_ = kSupportedLevel;
   bool is_taken_for_member_ = false;
   Listening listening_;
   std::set<NodeId> refusing_;

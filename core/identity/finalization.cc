@@ -9,7 +9,11 @@
 // start, or holds finalization at step 2 until that node is upgraded again.
 //
 // In a new cluster, bootstrap replaces step 1. The host stores the level before the bootstrap record, so a
-// crash cannot leave the cluster at the base level.
+// crash cannot leave the cluster at a lower level.
+//
+// Every directory that this binary opens has at least kOldestLevel, but its log may not: the cluster is new,
+// was migrated, or stopped while it was finalizing. Nodes then serve at kOldestLevel all the same. It is
+// still logged, by steps 3 and 4, because the release of that level serves only what its log has.
 
 #include <algorithm>
 #include <utility>
@@ -48,7 +52,7 @@ std::optional<raft::Configuration> Acquaintances::continue_finalization(const ra
   if (!first.is_leader() || first.members().level >= level) return std::nullopt;
   for (const NodeId member : first.members().members()) {
     const auto levels = levels_of(member);
-    if (!levels || levels->directory < level) return std::nullopt;
+    if (level > kOldestLevel && (!levels || levels->directory < level)) return std::nullopt;
   }
   raft::Configuration target = first.members();
   target.level = level;
@@ -79,8 +83,10 @@ void Acquaintances::require_level(FeatureLevel level) {
   listen_anew();
 }
 
-bool Acquaintances::is_compatible(const wire::Levels& peer) const {
-  return peer.supported >= own_.levels.required && own_.levels.supported >= peer.required;
+bool Acquaintances::is_compatible(const wire::Greeting& peer) const {
+  // By joining a cluster that is not finalized, this node would raise its members' directories unasked.
+  if (has_begun(peer.birth.record) && peer.levels.directory < kOldestLevel) return false;
+  return peer.levels.supported >= own_.levels.required && own_.levels.supported >= peer.levels.required;
 }
 
 /// A handshake precedes the entries on its connection, so no entry is stored in a directory of a lower level.

@@ -30,7 +30,7 @@ struct KnownCluster {
   /// Of the cluster; before that is born, of the one that this folder would found.
   std::uint64_t groups = 1;
   /// A binary that does not support this level must not open the data directory.
-  FeatureLevel level = kBaseLevel;
+  FeatureLevel level = kOldestLevel;
   /// The cluster_name() of the cluster from which this one was restored or recovered; otherwise empty.
   std::string source{};
   bool operator==(const KnownCluster&) const = default;

@@ -64,8 +64,8 @@ bool Membership::is_foreign(const birth::Record& record) const {
 }
 
 raft::Configuration Membership::founders() const {
-  if (has_begun()) return {.voters = founders_of(known_.record), .outgoing = {}};
-  raft::Configuration configuration{.voters = nodes_in(known_.addresses), .outgoing = {}};
+  if (has_begun()) return {.voters = founders_of(known_.record), .outgoing = {}, .level = kNoLevel};
+  raft::Configuration configuration{.voters = nodes_in(known_.addresses), .outgoing = {}, .level = kNoLevel};
   std::erase(configuration.voters, known_.self.node);
   // Who looks for a cluster knows nobody yet.
   if (configuration.voters.empty()) configuration.voters = {kNobody};

@@ -12,9 +12,6 @@
 namespace pawl::identity {
 namespace {
 
-/// Releases up to 0.3.0 do.
-bool yields_only_to_its_source(const ClusterRank& rank) { return rank.version <= kCleanupLevel; }
-
 /// `nodes` are ascending.
 bool can_serve_a_group(const std::vector<NodeId>& nodes, const raft::Configuration& first,
                        std::uint64_t groups) {
@@ -42,14 +39,10 @@ bool has_one_voter(const raft::Configuration& members) {
 
 bool yields_to(const ClusterRank& own, const ClusterRank& other) {
   if (own.source.empty() || other.source.empty()) return !own.source.empty();
-  // An earlier release yields to its source whatever this node does.
-  if (yields_only_to_its_source(other) && other.source == own.name) return false;
   // A stray restore must not stop a cluster that has its members.
   if (own.votes_alone != other.votes_alone) return own.votes_alone;
   // The source has the writes that its backup lacks.
   if (own.source == other.name || other.source == own.name) return own.source == other.name;
-  if (yields_only_to_its_source(own) != yields_only_to_its_source(other))
-    return yields_only_to_its_source(other);
   return other.name < own.name;
 }
 
@@ -60,8 +53,7 @@ void OtherClusters::greeted(Connection connection, const wire::Greeting& greetin
                 .place = std::move(place),
                 .origin = std::move(origin),
                 .rank = {.name = cluster_name(greeting.birth.record),
-                         .source = is_cluster_name(greeting.source) ? greeting.source : "",
-                         .version = greeting.levels.supported},
+                         .source = is_cluster_name(greeting.source) ? greeting.source : ""},
                 .members = greeting.members.value_or(raft::MembersSince{}),
                 .groups = greeting.groups};
   caller.rank.votes_alone = has_one_voter(caller.members.members);
@@ -115,7 +107,6 @@ std::vector<Rival> OtherClusters::rivals_at(const AddressBook& addresses) const 
     for (const Caller* it : callers) {
       rival.nodes.push_back(it->node);
       rival.rank.source = std::max(rival.rank.source, it->rank.source);
-      rival.rank.version = std::min(rival.rank.version, it->rank.version);
     }
     std::ranges::sort(rival.nodes);
     rival.nodes.erase(std::ranges::unique(rival.nodes).begin(), rival.nodes.end());

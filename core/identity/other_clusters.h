@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "core/base/address.h"
-#include "core/base/feature_level.h"
 #include "core/base/strong_id.h"
 #include "core/raft/memberships.h"
 #include "core/wire/frame.h"
@@ -27,8 +26,6 @@ struct ClusterRank {
   /// As KnownCluster::source.
   std::string source;
   bool votes_alone = false;
-  /// The highest feature level that its software supports.
-  FeatureLevel version = kBaseLevel;
 };
 
 /// Of two different clusters, at most one yields to the other. One that was never restored yields to none.

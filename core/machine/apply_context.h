@@ -8,25 +8,14 @@
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/base/time.h"
+#include "core/machine/legacy/former_rules.h"
 #include "core/machine/requests/retention.h"
 
 namespace pawl::machine {
 
-/// By which rules an entry is applied. A start applies the end of its log again, and what an earlier version
-/// has answered must come of it once more.
-enum class Edition : std::uint8_t {
-  /// Remembered requests are counted one by one, whatever their roots and answers.
-  First,
-  /// Incarnations and tokens are of one counter for the group, each sequence counts its own revisions, keys
-  /// belong to names, and answers are remembered whole.
-  Second,
-  Current,
-};
-
 /// The feature level by which an entry is applied, and the leader's settings for it.
 struct Rules {
-  /// Entries do not distinguish the levels below kIsolationLevel.
-  FeatureLevel level = kStoreLevel;
+  FeatureLevel level = kSupportedLevel;
   /// How long a request may wait for a hold.
   Duration queue_time = seconds(2);
   std::uint64_t visits_max = kVisitsMax;
@@ -40,15 +29,16 @@ struct ApplyContext {
   /// The cluster's calendar when the entry was made (core/node/group/calendar.h).
   WallTime wall;
   Retention retention{};
-  Edition edition = Edition::Current;
+  legacy::Edition edition{};
   /// One clock alone says `wall`: it counts for this entry, and later ones may go back behind it.
   bool is_one_clock = false;
   Rules rules{};
   /// The group did not serve for this long before `now`. Leases that ran then are extended.
   Duration outage{};
-  /// Set by the state machine: how far it has raised `wall` to keep it from going back. Zero below
-  /// kIsolationLevel.
+  /// Set by the state machine: how far it has raised `wall` to keep it from going back.
   Duration wall_lead{};
+
+  legacy::FormerRules former() const { return legacy::former_rules(rules.level, edition); }
 
   /// What the voters' clocks showed when the entry was made. Unlike `wall`, it can go back.
   WallTime voters_clock() const {

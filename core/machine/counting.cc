@@ -28,7 +28,7 @@ std::uint64_t StateMachine::counter_of(std::string_view root, std::optional<Sequ
 std::optional<std::uint64_t> StateMachine::take_number(const Change& change, Applying& applying) {
   const bool is_there = change.place != SequenceTable::Place::None;
   const std::uint64_t revision = is_there ? sequences_[change.place].revision : 0;
-  if (applying.context.edition != Edition::Current) return take_former_number(change.what, revision);
+  if (applying.context.former().has_group_counter) return take_former_number(change.what, revision);
   const std::string_view root = root_of(change.name);
   if (keys_->is_ephemeral()) return change.what == What::Claim ? take_ephemeral_token(root) : 0;
   const bool is_own =
@@ -65,13 +65,6 @@ std::uint64_t StateMachine::take_ephemeral_token(std::string_view root) {
   keys_->advance_clock(standing.counter);
   roots_.put(root, standing);
   return standing.counter;
-}
-
-/// As Edition::Second has it.
-std::optional<std::uint64_t> StateMachine::take_former_number(What what, std::uint64_t revision) {
-  if (what == What::End || what == What::Lock) return 0;
-  if (what == What::Advance) return revision == kNumberMax ? std::nullopt : std::optional(revision + 1);
-  return next_incarnation_ == kNumberMax ? std::nullopt : std::optional(next_incarnation_++);
 }
 
 /// How its root stands with one more or one less of them; none: that is kept nowhere.

@@ -172,7 +172,5 @@ std::uint32_t size_bytes(const Request& request);
 /// What RequestLimits::transaction_bytes_max limits. size_bytes() also counts the gap that a write at an
 /// offset may fill with zeros.
 std::size_t size_without_gaps(const Transaction& transaction);
-/// Below feature level 5 the gaps count against the limit too.
-bool fits_only_without_gaps(const Transaction& transaction);
 
 }  // namespace pawl::machine

@@ -4,7 +4,6 @@
 #include <variant>
 
 #include "core/base/overloaded.h"
-#include "core/machine/commit/footprint.h"
 #include "core/machine/requests/request_key.h"
 
 namespace pawl::machine {
@@ -16,6 +15,19 @@ std::optional<std::string_view> root_of_all_with(std::string_view prefix) {
   const std::size_t close = prefix.find('}', open);
   if (close == std::string_view::npos || close == open + 1) return std::nullopt;
   return root_of(prefix);
+}
+
+/// Without one, such an operation is invalid, which any group can say.
+bool needs_a_name(const Operation& operation) {
+  const auto* transaction = std::get_if<Transaction>(&operation);
+  if (transaction == nullptr)
+    return !std::holds_alternative<StoreOperation>(operation) &&
+           !std::holds_alternative<CommitOperation>(operation);
+  const auto is_on_keys = [](const Step& it) { return std::holds_alternative<StoreOperation>(it); };
+  const auto compares_keys = [](const Condition& it) { return std::holds_alternative<StoreCondition>(it); };
+  return std::ranges::none_of(transaction->conditions, compares_keys) &&
+         std::ranges::none_of(transaction->steps, is_on_keys) &&
+         std::ranges::none_of(steps_of(*transaction, Branch::Else), is_on_keys);
 }
 
 }  // namespace
@@ -30,7 +42,7 @@ std::string_view first_name(const Query& query) {
 std::optional<std::string_view> common_root(const Request& request) {
   const std::string_view root = root_of(first_name(request));
   // A store operation without a name needs every group.
-  if (root.empty() && commit::required_level(request) != kBaseLevel) return std::nullopt;
+  if (root.empty() && !needs_a_name(request.operation)) return std::nullopt;
   if (request.guard && root_of(request.guard->lock) != root) return std::nullopt;
   const auto* transaction = std::get_if<Transaction>(&request.operation);
   if (transaction == nullptr) return root;

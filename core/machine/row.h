@@ -63,7 +63,8 @@ struct Root {
 
 /// What belongs to no single sequence.
 struct MachineHead {
-  /// Of the one counter that the group had before roots counted (Edition::Second). None of them is below it.
+  /// Of the one counter that the group had before roots counted (legacy/editions.cc). None of them is below
+  /// it.
   std::uint64_t next_incarnation = 1;
   std::uint64_t next_order = 1;
   /// Keys that carry a time at or before this one and are not remembered are expired.

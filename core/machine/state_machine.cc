@@ -89,14 +89,12 @@ bool StateMachine::apply(const ApplyContext& context, const RequestBatch& reques
 ApplyContext StateMachine::begin_entry(const ApplyContext& said, std::size_t request_count) {
   ApplyContext context = said;
   deleted_sequences_.clear();
-  ledger_->enter(context.rules.level);
-  // A new leader may not know yet that the level has risen.
-  if (ledger_->is_isolated()) context.rules.level = std::max(context.rules.level, kIsolationLevel);
+  context.rules.level = ledger_->enter(said);
   rules_ = context.rules;
   applied_time_ = context.now;
-  if (context.rules.level >= kIsolationLevel) context.wall_lead = observe_voters_clock(said.wall);
+  if (!context.former().ignores_voters_clock) context.wall_lead = observe_voters_clock(said.wall);
   if (context.outage > Duration{}) locks_.extend_after_outage(context.now, context.outage);
-  if (context.edition == Edition::Current) {
+  if (!context.former().trusts_wall_time) {
     PAWL_SOMETIMES("machine.calendar-would-go-back", context.wall < calendar_);
     context.wall = std::max(calendar_, context.wall);
     if (!context.is_one_clock) calendar_ = context.wall;
@@ -149,10 +147,10 @@ Outcome StateMachine::apply_one(const ApplyContext& context, const Request& requ
     return standing == Standing::Holds ? perform(context, request)
                                        : refuse_unguarded(*request.guard, standing);
   }
-  if (context.edition == Edition::Current)
+  if (!context.former().scopes_keys_by_name)
     if (auto former = answered_.former_answer(request))
       return mark_ended_incarnations(request.operation, *std::move(former), sequences_);
-  const Asked asked = asked_by(request, context.edition);
+  const Asked asked = asked_by(request, context.former());
   // What was done under a lock stays done when the lock is over. A lock that was taken under it is over, too,
   // and who repeats that is told of it, as of any holding that has ended since.
   if (auto known = answered_.recognise(context, asked))
@@ -174,7 +172,7 @@ Outcome StateMachine::kept_of(const ApplyContext& context, const Request& reques
   // A record cannot keep a value that some replica has evicted. A receipt's bytes come with the request.
   const bool is_short = RequestTable::bytes_of(answer) <= context.retention.answer_bytes_max &&
                         (store::receipt_of(request.operation) != nullptr || !store::has_large_value(answer));
-  if (is_short || context.edition != Edition::Current) return answer;
+  if (is_short || context.former().keeps_whole_responses) return answer;
   if (const auto revision = key_revision_in(answer)) return shortened(answer, *revision);
   return shortened(answer, counter_of(root_of(counted_name(request.operation))));
 }

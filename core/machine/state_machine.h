@@ -15,6 +15,7 @@
 #include "core/base/digest.h"
 #include "core/base/indirect.h"
 #include "core/machine/apply_context.h"
+#include "core/machine/legacy/stale_expiries.h"
 #include "core/machine/locks/lock_table.h"
 #include "core/machine/operation.h"
 #include "core/machine/quota.h"
@@ -24,7 +25,6 @@
 #include "core/machine/row.h"
 #include "core/machine/row_changes.h"
 #include "core/machine/sequences/sequence_table.h"
-#include "core/machine/sequences/stale_expiries.h"
 #include "core/machine/stored_state.h"
 
 namespace pawl::machine {
@@ -98,7 +98,8 @@ class StateMachine {
   };
   std::vector<Completion> take_completions() { return std::exchange(completions_, {}); }
 
-  /// A hold from feature level 2 whose Finish did not fit its vote, and which an entry has now ended.
+  /// A former hold (legacy/claim_holds.cc) whose Finish did not fit its vote, and which an entry has now
+  /// ended.
   struct FreedHold {
     std::uint64_t number = 0;
     /// False if its writes had to be dropped.
@@ -249,7 +250,8 @@ class StateMachine {
   Outcome change(const Transaction& transaction, Applying& applying);
   Outcome run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context,
                      PartRun* part = nullptr);
-  std::expected<Branch, Error> choose_branch(const Transaction& transaction, FeatureLevel level) const;
+  std::expected<Branch, Error> choose_branch(const Transaction& transaction,
+                                             const legacy::FormerRules& former) const;
   bool holds(const SequenceStands& condition) const;
   bool holds(const SequenceCompare& compare) const;
   Outcome look(const SequenceGet& get) const;

@@ -103,16 +103,17 @@ bool rewrites_value(const StoreOperation& operation) {
 }
 
 /// A step of a few bytes can write a new version of a large value, and all versions stay until the commit.
-/// From feature level 5 on, those of one key share what they have in common.
-void limit_writes(const Step& step, const store::KeyTable& keys, FeatureLevel level, Outcome& outcome,
-                  std::size_t& written_bytes) {
+/// Those of one key share what they have in common.
+void limit_writes(const Step& step, const store::KeyTable& keys, const ApplyContext& context,
+                  Outcome& outcome, std::size_t& written_bytes) {
   const auto* write = outcome ? store::reply_as<store::WriteReply>(*outcome) : nullptr;
   if (write == nullptr || !write->applied) return;
   const auto& operation = std::get<StoreOperation>(step);
   const store::Selection target = store::selection_of(*operation.step);
   if (const store::Version* version = keys.find(target.space, write->key.empty() ? target.key : write->key)) {
     const store::Version* before = store::if_live(version->previous);
-    const bool shares = level >= kUndoLevel && before != nullptr && rewrites_value(operation);
+    const bool shares =
+        !context.former().copies_overwritten_values && before != nullptr && rewrites_value(operation);
     written_bytes += version->size() - (shares ? before->size() : 0);
   }
   if (kWrittenBytesMax.is_exceeded_by(written_bytes))
@@ -178,10 +179,10 @@ void add_step_answer(Answer&& answer, std::vector<StepAnswer>& to) {
 }
 
 std::expected<Branch, Error> StateMachine::choose_branch(const Transaction& transaction,
-                                                         FeatureLevel level) const {
+                                                         const legacy::FormerRules& former) const {
   if (auto refusal = store::check_conditions_for_imports(*keys_, transaction))
     return std::unexpected(*std::move(refusal));
-  if (level >= kIsolationLevel)
+  if (!former.ignores_other_kind)
     if (auto refusal = refuse_other_kind(*this, transaction))
       return std::unexpected(std::move(refusal->error()));
   for (const Condition& condition : transaction.conditions) {
@@ -197,14 +198,14 @@ std::expected<Branch, Error> StateMachine::choose_branch(const Transaction& tran
 }
 
 Outcome StateMachine::change(const Transaction& transaction, Applying& applying) {
-  auto branch = choose_branch(transaction, applying.context.rules.level);
+  auto branch = choose_branch(transaction, applying.context.former());
   if (!branch) return std::unexpected(std::move(branch.error()));
   return run_branch(transaction, *branch, applying.context);
 }
 
 Outcome StateMachine::query(const Transaction& transaction, ClusterTime now) const {
   const store::Work::Budget budget(keys_->work(), rules_.visits_max);
-  auto branch = choose_branch(transaction, kIsolationLevel);
+  auto branch = choose_branch(transaction, {});
   if (!branch) return std::unexpected(std::move(branch.error()));
   const std::span<const Step> steps = steps_of(transaction, *branch);
   Transacted done{.answers = {}, .branch = *branch};
@@ -248,7 +249,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
     Outcome outcome = std::visit(Overloaded{[&](const SequenceGet& it) { return look(it); },
                                             [&](const auto& it) { return change(it, applying); }},
                                  step);
-    limit_writes(step, *keys_, context.rules.level, outcome, written_bytes);
+    limit_writes(step, *keys_, context, outcome, written_bytes);
     account_for(outcome, applying.last_number, response_bytes);
     if (keys_->work().is_exhausted()) outcome = std::unexpected(store::too_much_work());
     if (!outcome && may_find_nothing(step) && outcome.error().code == ErrorCode::NotFound) {

@@ -95,7 +95,7 @@ std::size_t gap_of(const StoreOperation& operation) {
 std::size_t size_of(const SequenceCreate& create) { return kLongBytes + create.name.size(); }
 std::size_t size_of(const SequenceAlter& alter) { return kLongBytes + alter.name.size(); }
 std::size_t size_of(const StoreOperation& operation) {
-  // Two tags and lengths. With more, a Redis DEL would take fewer names than at feature level 1.
+  // Two tags and lengths. With more, a Redis DEL would take fewer names than it always has.
   constexpr std::size_t kWrapperBytes = 12;
   return kWrapperBytes + encoded_size(*operation.step);
 }
@@ -209,13 +209,6 @@ Valid validate(const Request& request) { return validate(request, kLogLimits); }
 Valid validate(const Query& query) { return validate(query, kLogLimits); }
 
 std::size_t size_without_gaps(const Transaction& transaction) { return size_of(transaction); }
-
-bool fits_only_without_gaps(const Transaction& transaction) {
-  const std::size_t gaps = gaps_of(transaction);
-  if (gaps == 0) return false;
-  const std::size_t bytes = size_of(transaction);
-  return bytes <= kTransactionBytesMax && bytes + gaps > kTransactionBytesMax;
-}
 
 /// Gaps never make it too large for an entry.
 std::size_t encoded_size(const Transaction& transaction) {

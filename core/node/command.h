@@ -35,7 +35,7 @@ struct Command {
   /// calendar stood still or went back. Nothing is decided by it.
   std::uint64_t logical = 0;
   machine::Retention retention{};
-  machine::Edition edition = machine::Edition::Current;
+  machine::legacy::Edition edition{};
   bool is_one_clock = false;
   machine::RequestBatch requests{};
   /// Of all forwarded ones, in their order. The state machine sees nothing of it.

@@ -20,9 +20,8 @@ std::vector<PeerMessage>& mail_to(NodeId peer, std::vector<Envelope>& mail) {
 
 Error several_roots() {
   return {ErrorCode::InvalidArgument,
-          "these names must share one partition key: give them the same {tag}, or the same prefix before the "
-          "first /. "
-          "A lock and its session always need that; other requests only until `pawl upgrade finalize`"};
+          "a lock and its session must share one partition key: give their names the same {tag}, or the same "
+          "prefix before the first /"};
 }
 
 }  // namespace pawl::node

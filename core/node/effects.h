@@ -159,8 +159,6 @@ struct RowsWrite {
   ClusterTime applied_time;
   /// Of the entries that were applied since the last RowsWrite, as Options::rows_bytes counts them.
   std::uint64_t entry_bytes = 0;
-  /// Whether the feature level allows blocks of versions (core/wire/version_block.h).
-  bool may_pack = false;
 };
 
 /// Parts of a state that will take the place of all rows. They are kept beside those until the Persist whose

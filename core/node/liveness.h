@@ -21,7 +21,7 @@ struct Pulse {
   bool can_lead = false;
   /// The sender takes the receiver for dead.
   bool misses_receiver = false;
-  /// As Liveness::reach(). 0: unknown, because the sender is of an older version.
+  /// As Liveness::reach(). 0: unknown.
   std::uint64_t reach = 0;
   /// The sender is in the middle of a long step, so its host speaks for it. Only `life` is set besides.
   bool is_busy = false;

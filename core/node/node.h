@@ -93,7 +93,7 @@ class Node {
   /// Of all groups together: who waits for an answer here, and how many groups this node leads.
   std::uint64_t count_waiting() const;
   std::uint64_t count_led() const { return led_count_; }
-  /// The highest feature level in any group's log, committed or not.
+  /// The highest feature level in any group's log, committed or not, and at least kOldestLevel.
   FeatureLevel highest_level() const;
   const CommitCounts& commit_counts() const;
   const ValueCache& cache() const { return cache_; }
@@ -173,7 +173,6 @@ class Node {
   void route(NodeId from, const ReadRound& round, Work& work);
   void route(FromClient& input, Work& work);
   std::optional<GroupId> group_for(const Ask& content) const;
-  bool may_span_roots(const machine::Request& request) const;
   void pass_on_coordinator_output(Work& work);
   void count_request(GroupId id, NodeId through, Instant now);
   void ask_further_groups(ClientRef client, Listing& listing);
@@ -245,7 +244,7 @@ class Node {
   std::uint64_t campaign_count_ = 0;
   bool is_retiring_ = false;
   /// As Shared::level.
-  FeatureLevel level_ = kBaseLevel;
+  FeatureLevel level_ = kOldestLevel;
   Indirect<Coordinator> coordinator_;
 };
 

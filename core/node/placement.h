@@ -81,7 +81,7 @@ class Placement {
   std::expected<std::string, std::string> annex_after(const MoveGroup& order) const;
   std::expected<std::string, std::string> annex_after(const SetReplicas& order) const;
   std::expected<std::string, std::string> annex_after(const SetPriority& order) const;
-  /// The annex after these members have changed their zones. Needs feature level 5.
+  /// The annex after these members have changed their zones.
   std::string annex_after(const Zones& changes) const;
 
  private:

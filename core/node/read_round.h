@@ -1,6 +1,5 @@
 #pragma once
-// What linearizable reads need from other nodes, for all groups in one message per step and peer. It needs
-// feature level 4, because earlier versions close the connection on an unknown message.
+// What linearizable reads need from other nodes, for all groups in one message per step and peer.
 //
 //   follower                        leader                        other voters
 //     | --- IndexRequest ------------> |                              |

@@ -89,7 +89,7 @@ bool Node::awaits_first_placement() const {
 }
 
 FeatureLevel Node::highest_level() const {
-  FeatureLevel level = kBaseLevel;
+  FeatureLevel level = kOldestLevel;
   for (const Place& place : places_) level = std::max(level, place.group.raft().members().level);
   return level;
 }
@@ -127,7 +127,6 @@ bool Node::can_lead(Instant now) const {
 /// A node that is down keeps the zone that it had.
 Zones Node::unrecorded_zones() const {
   Zones changes;
-  if (placed_by_.level < kUndoLevel) return changes;
   for (const NodeId member : placed_by_.members()) {
     const bool is_self = member == options_.raft.self;
     const std::string_view zone = is_self ? options_.zone : liveness_.zone_of(member);

@@ -10,7 +10,6 @@
 #include "core/machine/slot.h"
 #include "core/machine/store/operations.h"
 #include "core/node/commit/coordinator.h"
-#include "core/node/level_too_low.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
@@ -19,6 +18,11 @@ namespace {
 bool needs_one_group(const machine::Request& request) {
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
   return transaction != nullptr && store::has_several_revisions(*transaction);
+}
+
+/// A lock ends with its session in one entry, so both need the same partition key.
+bool may_span_roots(const machine::Request& request) {
+  return std::visit([]<class T>(const T&) { return !machine::kChangesLocks<T>; }, request.operation);
 }
 
 }  // namespace
@@ -101,13 +105,6 @@ void Node::route(NodeId from, const ReadRound& round, Work& work) {
   }
 }
 
-/// A lock ends with its session in one entry, so both need the same partition key.
-bool Node::may_span_roots(const machine::Request& request) const {
-  const bool is_lock =
-      std::visit([]<class T>(const T&) { return machine::kChangesLocks<T>; }, request.operation);
-  return !is_lock && (level_ >= kStoreLevel || commit::required_level(request) > level_);
-}
-
 std::optional<GroupId> Node::group_for(const Ask& content) const {
   const auto* request = std::get_if<machine::Request>(&content);
   if (request != nullptr && !may_span_roots(*request) && !machine::common_root(*request)) return std::nullopt;
@@ -134,18 +131,12 @@ void Node::route(FromClient& input, Work& work) {
   auto* query = std::get_if<machine::Query>(&input.content);
   if (query != nullptr ? std::holds_alternative<machine::StoreOperation>(*query)
                        : may_span_roots(std::get<machine::Request>(input.content))) {
-    // The groups get only the parts of a deletion, which need a lower level than the whole.
-    if (query == nullptr && level_ < kUndoLevel &&
-        commit::required_level(std::get<machine::Request>(input.content)) == kUndoLevel) {
-      work.effects.reply.emplace_back(input.client, std::unexpected(level_too_low(kUndoLevel)), kNobody);
-      return;
-    }
     if (query == nullptr && needs_one_group(std::get<machine::Request>(input.content))) {
       const Error error{ErrorCode::InvalidArgument, "next_revision requires all names in one group"};
       work.effects.reply.emplace_back(input.client, std::unexpected(error), kNobody);
       return;
     }
-    coordinator_->begin(std::move(input), options_, level_);
+    coordinator_->begin(std::move(input), options_);
     return pass_on_coordinator_output(work);
   }
   if (query != nullptr) {

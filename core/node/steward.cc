@@ -74,7 +74,8 @@ std::optional<raft::Configuration> Steward::next_members(GroupId id, const raft:
   };
   const bool waits = std::ranges::any_of(voters, is_awaited_voter);
   PAWL_SOMETIMES("node.group-waits-for-a-new-voter", waits);
-  raft::Configuration next{.voters = waits ? now.voters : voters, .outgoing = {}, .as_of = known};
+  raft::Configuration next{
+      .voters = waits ? now.voters : voters, .outgoing = {}, .as_of = known, .level = now.level};
   for (const NodeId it : staying_)
     if (!next.is_voter(it)) (gets_the_log(it) ? next.learners : next.bystanders).push_back(it);
   const bool is_same =

@@ -37,8 +37,8 @@ struct Configuration {
   /// What the leader has decided for other logs. Raft only carries it.
   std::string annex{};
   /// The group's feature level, which never decreases. A leader may propose an operation of a level once
-  /// Raft::settled_members() has that level.
-  FeatureLevel level = kBaseLevel;
+  /// Raft::settled_members() has that level. A change of members must keep it, or it finalizes an upgrade.
+  FeatureLevel level = kSupportedLevel;
 
   bool operator==(const Configuration&) const = default;
   bool is_joint() const { return !outgoing.empty(); }

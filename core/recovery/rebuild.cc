@@ -57,7 +57,7 @@ Result<> set_suspensions(Recovered& recovered, std::vector<store::SetKeyRequest>
 
 /// Lost writes may have used any name, so these hold for all groups even if only one lacks writes.
 Result<> add_suspensions(Recovered& recovered, ValueStore& values) {
-  if (recovered.stale.empty() || recovered.level < kStoreLevel) return {};
+  if (recovered.stale.empty()) return {};
   std::vector<store::SetKeyRequest> keys{{.key = kNewSequences}, {.key = kNewSpaces}};
   if (recovered.lease_ms > 0) keys.push_back({.key = kLockGrants, .ttl_ms = recovered.lease_ms});
   if (has_keys_in(recovered.states, store::kKeyCounters)) keys.push_back({.key = kSequentialKeys});
@@ -88,11 +88,9 @@ Result<> prevent_repeats(Recovered& recovered, bool is_one_instant, const Rebuil
   if (!base) return std::unexpected(base.error());
   recovered.counter_base = *base;
   const SequenceSuspension suspension{find_mark(recovered.states.front()), *base, options.skip};
-  if (recovered.level >= kStoreLevel) {
-    if (auto recorded = record_mark(recovered, suspension, values); !recorded) return recorded;
-    if (!is_one_instant) reconcile_ranges(recovered.states);
-    restart_history(recovered.states, std::max(*base, revision_bound(recovered.states, age)));
-  }
+  if (auto recorded = record_mark(recovered, suspension, values); !recorded) return recorded;
+  if (!is_one_instant) reconcile_ranges(recovered.states);
+  restart_history(recovered.states, std::max(*base, revision_bound(recovered.states, age)));
   for (std::size_t id = 0; id < recovered.states.size(); ++id) {
     GroupState& state = recovered.states[id];
     const bool is_stale = recovered.stale.contains(id);
@@ -172,7 +170,7 @@ Result<Recovered> restore(std::vector<GroupState> states, FeatureLevel level, co
                           ValueStore& values) {
   Recovered recovered;
   recovered.states = std::move(states);
-  recovered.level = level;
+  recovered.level = std::max(level, kOldestLevel);
   for (std::size_t group = 0; group < recovered.states.size(); ++group) recovered.stale.insert(group);
   recovered.lease_ms = lock_suspension_ms(recovered.states, options);
   auto holds = settle_holds(recovered.states, {}, values);
@@ -197,7 +195,7 @@ Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions&
                           ValueStore& values) {
   Recovered recovered;
   recovered.best_survivor = most_advanced(0, survivors);
-  recovered.level = std::ranges::max_element(survivors, {}, &Survivor::level)->level;
+  recovered.level = std::max(std::ranges::max_element(survivors, {}, &Survivor::level)->level, kOldestLevel);
   recovered.has_copies = std::ranges::any_of(survivors, &Survivor::is_copy);
   const bool is_stale = options.is_stale || std::ranges::any_of(survivors, &Survivor::is_rolled_back);
   while (recovered.states.size() < survivors.front().groups.size())

@@ -35,7 +35,8 @@ struct RebuildOptions {
 /// The state of every group, and what is known about its completeness.
 struct Recovered {
   std::vector<GroupState> states;
-  FeatureLevel level = kBaseLevel;
+  /// That of the source, and at least kOldestLevel.
+  FeatureLevel level = kSupportedLevel;
   /// The groups that may lack acknowledged writes.
   std::set<std::size_t> stale;
   SettledHolds holds;

@@ -78,10 +78,12 @@ Result<std::vector<machine::Outcome>> apply_offline(GroupState& state,
   for (machine::Row& row : state.rows)
     if (record_in<commit::QueuedRequest>(row) == nullptr) stored.add(std::move(row));
   machine::StateMachine machine(std::move(stored));
-  auto outcomes = apply_entry(machine, {state.last.index, state.time, machine.calendar(), kKeepEverything},
-                              std::vector(requests.begin(), requests.end()), values);
+  machine::ApplyContext context{state.last.index, state.time, machine.calendar(), kKeepEverything};
+  // The result may still be rolled back to the release of this level.
+  context.rules.level = kOldestLevel;
+  auto outcomes = apply_entry(machine, context, std::vector(requests.begin(), requests.end()), values);
   if (!outcomes) return outcomes;
-  // From feature level 3 on, the Finish of a stuck hold succeeds even if it drops the writes.
+  // The Finish of a stuck hold succeeds even if it drops the writes.
   for (const auto& freed : machine.take_freed_holds())
     if (!freed.was_applied) outcomes->push_back(machine::refuse(ErrorCode::InvalidArgument, freed.keys));
   state.rows = machine.rows();

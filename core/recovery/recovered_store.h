@@ -31,7 +31,7 @@ Result<SettledHolds> settle_holds(std::span<GroupState> states, const std::set<s
                                   ValueStore& values);
 
 /// Discards the history of all spaces, which may lack events, and continues their revisions above `base`.
-/// Needs feature level 2 and settled holds.
+/// Needs settled holds.
 void restart_history(std::span<GroupState> states, std::uint64_t base);
 
 }  // namespace pawl::recovery

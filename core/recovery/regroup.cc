@@ -119,13 +119,6 @@ GroupState empty_successor(std::span<const GroupState> sources) {
 Result<> regroup(Recovered& recovered, std::uint64_t count) {
   PAWL_CHECK(count >= 1 && count <= kGroupsMax);
   if (count == recovered.states.size()) return {};
-  // Earlier releases do not find the record of a write to a ranged space after such a change.
-  if (recovered.level < kUndoLevel)
-    return std::unexpected(
-        "changing the group count needs feature level " + std::to_string(kUndoLevel) +
-        ", and the data has level " + std::to_string(recovered.level) +
-        ". Run the cluster on this version with its present group count, run `pawl upgrade "
-        "finalize`, and then change the count");
   if (auto possible = count > 1 ? check_sessions(recovered.states) : Result<>(); !possible) return possible;
 
   std::vector<GroupState> targets(count, empty_successor(recovered.states));

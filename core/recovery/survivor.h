@@ -23,7 +23,7 @@ struct Survivor {
   /// Which member of its cluster it is (core/base/member_id.h).
   NodeId member;
   std::vector<GroupCopy> groups;
-  FeatureLevel level = kBaseLevel;
+  FeatureLevel level = kSupportedLevel;
   /// The directory is a copy, whose age only the operator knows.
   bool is_copy = false;
   /// The copy has replaced newer data.

@@ -123,8 +123,8 @@ bool cannot_run_again(const node::Node& node, const machine::Request& request) {
     return node.group(*group).machine().answered().is_settled(request);
   const std::string root = machine::record_root(request);
   const node::Group& home = node.group(group_of_slot(machine::slot_of_root(root), node.group_count()));
-  const machine::Asked asked = machine::asked_under(
-      root, *request.key, machine::asked_by(request, machine::Edition::Current).fingerprint);
+  const machine::Asked asked =
+      machine::asked_under(root, *request.key, machine::asked_by(request).fingerprint);
   const auto known =
       home.machine().answered().recognise({.index = {}, .now = {}, .wall = home.machine().calendar()}, asked);
   return known && (*known || (known->error().code != ErrorCode::KeyFromFuture &&

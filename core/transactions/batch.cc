@@ -40,11 +40,8 @@ std::set<std::string> declared_keys(std::span<const BatchedScript> scripts) {
 /// One attempt to run as many scripts as can share a commit.
 class BatchRun {
  public:
-  BatchRun(const Scope& scope, const ClusterLayout& layout, Backend& backend)
-      : scope_(scope),
-        groups_(layout.groups),
-        backend_(backend),
-        can_separate_(layout.level >= kUndoLevel && !scope.ephemeral) {}
+  BatchRun(const Scope& scope, std::uint64_t groups, Backend& backend)
+      : scope_(scope), groups_(groups), backend_(backend), can_separate_(!scope.ephemeral) {}
 
   /// `replies` stays empty if the first script commits alone. The draft then has its reply.
   Draft run(std::span<const BatchedScript> scripts, std::vector<ScriptReply>& replies) {
@@ -168,13 +165,13 @@ class BatchRun {
 }  // namespace
 
 std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<const BatchedScript> scripts,
-                                                       const ClusterLayout& layout, Backend& backend) {
+                                                       std::uint64_t groups, Backend& backend) {
   PAWL_CHECK(scripts.size() == 1 || (scripts.size() > 1 && !job.idempotency_key && job.watched.empty()));
   std::vector<ScriptReply> replies;
   job.run = [&] {
-    Prefetch reads(backend, layout.groups, job.scope.space,
+    Prefetch reads(backend, groups, job.scope.space,
                    scripts.size() > 1 ? declared_keys(scripts) : std::set<std::string>());
-    return BatchRun(job.scope, layout, reads).run(scripts, replies);
+    return BatchRun(job.scope, groups, reads).run(scripts, replies);
   };
   auto outcome = run_until_committed(job, backend);
   if (!outcome && replies.size() > 1 && certainty(outcome.error().code) == Certainty::DidNotHappen) {

@@ -13,7 +13,6 @@
 #include <string>
 #include <vector>
 
-#include "core/base/feature_level.h"
 #include "core/transactions/rerun.h"
 
 namespace pawl::transactions {
@@ -26,16 +25,10 @@ struct BatchedScript {
   std::vector<std::string> keys{};
 };
 
-/// What a batch must know before its first request.
-struct ClusterLayout {
-  std::uint64_t groups = 1;
-  FeatureLevel level = kStoreLevel;
-};
-
 /// Returns the results of the first scripts, at least one. The others have changed nothing. `job` describes
 /// the first script and has no `run`. With several scripts it has no idempotency key and watches nothing, and
 /// Committed::timestamp is that of the first revision.
 std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<const BatchedScript> scripts,
-                                                       const ClusterLayout& layout, Backend& backend);
+                                                       std::uint64_t groups, Backend& backend);
 
 }  // namespace pawl::transactions

@@ -138,8 +138,8 @@ void InteractiveCall::check_for_sequence(std::size_t step) {
          });
 }
 
-/// The caller's key belongs to the first name that was read, which no rerun can choose differently. Below
-/// feature level 3 it belongs to the first name that was written, and such records must still be found.
+/// The caller's key belongs to the first name that was read, which no rerun can choose differently. In
+/// records from before release 0.2.0 it belongs to the first name that was written, and they must be found.
 void InteractiveCall::commit(std::optional<std::string> callers_key, std::optional<machine::Guard> guard) {
   const Optimistic& work = transaction_.work;
   store::Receipt receipt = work.receipt(callers_key.has_value());
@@ -153,11 +153,11 @@ void InteractiveCall::commit(std::optional<std::string> callers_key, std::option
       callers_key ? work.at_first_read(receipt) : std::nullopt;
   if (!at_first_read) return send(receipt);
   submit(machine::Request{std::move(callers_key), work.lookup(receipt)},
-         [this, send, receipt, at_first_read](const Port::Response& response) {
+         [this, send, at_first_read](const Port::Response& response) {
            const bool has_record = response.outcome || response.outcome.error().code != ErrorCode::Conflict;
            if (has_record) return finish_commit(response.outcome);
-           PAWL_SOMETIMES("transaction.key-belongs-to-the-first-read", response.level >= kIsolationLevel);
-           send(response.level >= kIsolationLevel ? *at_first_read : receipt);
+           PAWL_SOMETIMES("transaction.key-belongs-to-the-first-read");
+           send(*at_first_read);
          });
 }
 

@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "core/base/feature_level.h"
 #include "core/transactions/optimistic.h"
 #include "core/transactions/ticket.h"
 
@@ -29,7 +28,6 @@ class Port {
   struct Response {
     machine::Outcome outcome;
     std::uint64_t group_count = 1;
-    FeatureLevel level = kBaseLevel;
   };
 
   virtual ~Port() = default;

@@ -64,7 +64,7 @@ void BlockWriter::add_between_blocks(Added added) {
   while (!added.empty()) {
     std::size_t count = added.size();
     // A transaction across groups can commit below versions that are already stored.
-    if (may_pack_ && count >= block_versions_min()) {
+    if (count >= block_versions_min()) {
       if (const auto stored = rows_.seek(encode_version_key(space_, added.front().position))) {
         const auto is_before = [&](const auto& it) {
           return encode_version_key(space_, it.position) < *stored;
@@ -126,8 +126,7 @@ std::expected<void, WireError> BlockWriter::rewrite_block(const BlockIndex& bloc
 void BlockWriter::add_to_run(const store::VersionChanges::Added& added) {
   row_.clear();
   append_version(space_, *added.version, row_);
-  if (may_pack_ && added.version->stored_size() <= store::kSmallValueBytesMax &&
-      row_.size() <= kBlockRowBytesMax)
+  if (added.version->stored_size() <= store::kSmallValueBytesMax && row_.size() <= kBlockRowBytesMax)
     return add_to_run(BlockVersion{added.position, row_});
   finish_run();
   rows_.put(encode_version_key(space_, added.position), row_);

@@ -31,9 +31,7 @@ class RowBatch {
 /// Writes one batch.
 class BlockWriter {
  public:
-  /// Without `may_pack`, older releases can read what it writes.
-  BlockWriter(const BlockDirectory& directory, RowBatch& rows, bool may_pack)
-      : directory_(directory), rows_(rows), may_pack_(may_pack) {}
+  BlockWriter(const BlockDirectory& directory, RowBatch& rows) : directory_(directory), rows_(rows) {}
 
   /// Once for each space, with normalized changes. Error: a block is missing or corrupt.
   std::expected<void, WireError> write(const store::VersionChanges& changes);
@@ -53,7 +51,6 @@ class BlockWriter {
 
   const BlockDirectory& directory_;
   RowBatch& rows_;
-  bool may_pack_;
   std::vector<BlockDirectory::Update> updates_;
   std::string space_;
   /// Versions with no other row between them. They point into run_bytes_.

@@ -23,15 +23,16 @@ constexpr machine::Retention kUnsaid{.time = seconds(24 * 3600),
 void write_rules(const Command& from, proto::Command& to) {
   const machine::Retention& kept = from.retention;
   to.set_is_one_clock(from.is_one_clock);
-  to.set_counts_by_root(from.edition == machine::Edition::Current);
-  if (from.edition != machine::Edition::First) to.set_timed_keys_max(kept.timed_max);
+  const auto former = machine::legacy::former_rules(from.rules.level, from.edition);
+  to.set_counts_by_root(!former.has_group_counter);
+  if (!former.counts_records_singly) to.set_timed_keys_max(kept.timed_max);
   if (kept.time != kUnsaid.time) to.set_remembered_ns(kept.time.ns);
   if (kept.free_form_max != kUnsaid.free_form_max) to.set_free_form_keys_max(kept.free_form_max);
   if (kept.key_ahead_max != kUnsaid.key_ahead_max) to.set_key_ahead_ns(kept.key_ahead_max.ns);
   if (kept.answer_bytes_max != kUnsaid.answer_bytes_max) to.set_answer_bytes_max(kept.answer_bytes_max);
   if (kept.history_time != kUnsaid.history_time) to.set_history_ns(kept.history_time.ns);
   if (kept.history_bytes != kUnsaid.history_bytes) to.set_history_bytes(kept.history_bytes);
-  if (from.rules.level < kIsolationLevel) return;
+  if (!machine::legacy::is_recorded_in_entries(from.rules.level)) return;
   to.set_level(from.rules.level);
   to.set_queue_ns(static_cast<std::uint64_t>(from.rules.queue_time.ns));
   to.set_visits_max(from.rules.visits_max);
@@ -39,17 +40,13 @@ void write_rules(const Command& from, proto::Command& to) {
 }
 
 std::expected<machine::Rules, WireError> read_rules(const proto::Command& from) {
-  if (from.level() == 0) return machine::Rules{};
+  if (from.level() == kNoLevel) return machine::Rules{.level = kNoLevel};
   if (from.level() > kSupportedLevel) return wrong("Command.level: requires a newer version");
-  if (from.level() < kIsolationLevel || std::cmp_greater(from.queue_ns(), kLeaseMax.ns) ||
-      from.visits_max() == 0 || from.visits_max() > UINT32_MAX)
+  if (!machine::legacy::is_recorded_in_entries(from.level()) ||
+      std::cmp_greater(from.queue_ns(), kLeaseMax.ns) || from.visits_max() == 0 ||
+      from.visits_max() > UINT32_MAX)
     return wrong("Command: invalid level, queue time or work budget");
   return machine::Rules{from.level(), {static_cast<std::int64_t>(from.queue_ns())}, from.visits_max()};
-}
-
-machine::Edition read_edition(const proto::Command& from) {
-  if (from.counts_by_root()) return machine::Edition::Current;
-  return from.timed_keys_max() == 0 ? machine::Edition::First : machine::Edition::Second;
 }
 
 std::expected<machine::Retention, WireError> read_retention(const proto::Command& from) {
@@ -116,7 +113,8 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
   if (!retention) return std::unexpected(retention.error());
   const auto rules = read_rules(from);
   if (!rules) return std::unexpected(rules.error());
-  if (from.outage_ns() != 0 && (from.level() == 0 || std::cmp_greater(from.outage_ns(), from.now_ns())))
+  if (from.outage_ns() != 0 &&
+      (from.level() == kNoLevel || std::cmp_greater(from.outage_ns(), from.now_ns())))
     return wrong("Command.outage_ns: out of range");
   auto origins = read_origins(from, requests->size());
   if (!origins) return std::unexpected(std::move(origins.error()));
@@ -124,7 +122,7 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
                  .wall = {from.wall_ns()},
                  .logical = from.logical(),
                  .retention = *retention,
-                 .edition = read_edition(from),
+                 .edition = machine::legacy::edition_of(from.counts_by_root(), from.timed_keys_max() != 0),
                  .is_one_clock = from.is_one_clock(),
                  .requests = *std::move(requests),
                  .origins = *std::move(origins),

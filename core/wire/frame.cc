@@ -139,9 +139,8 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
   }
   to.set_source(greeting.source);
   const Levels& levels = greeting.levels;
-  if (levels.supported > kBaseLevel) to.set_supported_level(levels.supported);
-  if (levels.directory > kBaseLevel) to.set_directory_level(levels.directory);
-  if (levels.required == kBaseLevel) return make_frame(origin, FrameKind::Greeting, to);
+  to.set_supported_level(levels.supported);
+  to.set_directory_level(levels.directory);
   to.set_required_level(levels.required);
   return make_frame(origin, FrameKind::Greeting, to, kLevelledFrameVersion);
 }
@@ -241,9 +240,9 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                                .spared = {from.spared()}},
                     .receiver = {from.receiver()},
                     .groups = from.further_groups() + 1,
-                    .levels = {.supported = std::max(from.supported_level(), kBaseLevel),
-                               .directory = std::max(from.directory_level(), kBaseLevel),
-                               .required = std::max(from.required_level(), kBaseLevel)},
+                    .levels = {.supported = from.supported_level(),
+                               .directory = from.directory_level(),
+                               .required = from.required_level()},
                     .source = from.source()};
   if (greeting.levels.required > greeting.levels.directory ||
       greeting.levels.directory > greeting.levels.supported)

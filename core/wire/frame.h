@@ -30,8 +30,8 @@ namespace pawl::wire {
 
 inline constexpr std::size_t kFrameHeaderBytes = 32;
 inline constexpr std::uint16_t kFrameVersion = 7;
-/// The version of a handshake that requires a level above the base. Releases without feature levels would
-/// ignore that field, but they reject this version.
+/// The version of a handshake. Releases without feature levels would ignore the level that it requires, but
+/// they reject this version. A new node of release 0.4.0 still greets with kFrameVersion.
 inline constexpr std::uint16_t kLevelledFrameVersion = 8;
 
 /// Who sends a frame.
@@ -64,11 +64,11 @@ struct Health {
 
 /// A node's feature levels: supported >= directory >= required.
 struct Levels {
-  FeatureLevel supported = kBaseLevel;
+  FeatureLevel supported = kSupportedLevel;
   /// A binary that supports less cannot open the node's data directory.
-  FeatureLevel directory = kBaseLevel;
+  FeatureLevel directory = kOldestLevel;
   /// The node refuses peers that support less.
-  FeatureLevel required = kBaseLevel;
+  FeatureLevel required = kOldestLevel;
   bool operator==(const Levels&) const = default;
 };
 

@@ -38,7 +38,7 @@ void write_members(const raft::Configuration& from, proto::Configuration& to) {
   to.set_as_of(from.as_of.value);
   write_nodes(from.bystanders, *to.mutable_bystanders());
   to.set_annex(from.annex);
-  if (from.level > kBaseLevel) to.set_level(from.level);
+  to.set_level(from.level);
   for (const raft::MemberAddress& it : from.addresses) {
     proto::MemberAddress& address = *to.add_addresses();
     address.set_node(it.node.value);
@@ -53,7 +53,7 @@ std::expected<raft::Configuration, WireError> read_members(const proto::Configur
                               .as_of = {from.as_of()},
                               .bystanders = read_nodes(from.bystanders()),
                               .annex = from.annex(),
-                              .level = std::max(from.level(), kBaseLevel)};
+                              .level = from.level()};
   if (members.level > kSupportedLevel) return wrong("Configuration.level: requires a newer version");
   if (members.annex.size() > kAnnexBytesMax) return wrong("Configuration.annex: too long");
   if (members.voters.size() + members.outgoing.size() + members.learners.size() + members.bystanders.size() >

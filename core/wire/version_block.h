@@ -1,5 +1,5 @@
 #pragma once
-// Blocks of neighbouring versions, as checkpoints store them from feature level 3 on. A database spends more
+// Blocks of neighbouring versions, as checkpoints store them. A database spends more
 // on finding a place for a row than on the bytes of a small version.
 //
 //    key of the first version, 'a'    16 bytes: bit i, from the lowest of byte 0, is set if version i is gone

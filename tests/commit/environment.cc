@@ -80,7 +80,7 @@ void Environment::begin(const Command& command) {
   const machine::Request request = parse_request(std::span(command.arguments).subspan(1));
   node::FromClient input{ClientRef{client_names_.size()}, request};
   if (const auto group = group_of(request, kGroups)) return send(*group, std::move(input));
-  coordinator_.begin(std::move(input), options_, kIsolationLevel);
+  coordinator_.begin(std::move(input), options_);
   collect_output();
 }
 
@@ -106,8 +106,7 @@ machine::Outcome Environment::execute(const Message& message) {
   index_ = index_.next();
   time_ = time_ + microseconds(1);
   std::vector<machine::Outcome> outcomes;
-  state.apply({.index = index_, .now = now, .wall = {time_.ns}, .rules = {.level = kIsolationLevel}},
-              {request}, outcomes);
+  state.apply({.index = index_, .now = now, .wall = {time_.ns}}, {request}, outcomes);
   return outcomes.front();
 }
 

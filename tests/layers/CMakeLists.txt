@@ -11,6 +11,7 @@ endfunction()
 
 layers_test(layers_checks_test checks_test.py $<TARGET_FILE:layers_impure>)
 layers_test(layers_includes check_includes.py ${CMAKE_SOURCE_DIR})
+layers_test(layers_levels check_levels.py ${CMAKE_SOURCE_DIR})
 layers_test(layers_links check_links.py ${CMAKE_BINARY_DIR}/links.txt)
 layers_test(layers_style check_style.py ${CMAKE_SOURCE_DIR})
 if(PAWL_SANITIZE STREQUAL "")

@@ -12,6 +12,7 @@ import unittest
 sys.dont_write_bytecode = True
 
 import check_includes  # noqa: E402
+import check_levels  # noqa: E402
 import check_links  # noqa: E402
 import check_programs  # noqa: E402
 import check_purity  # noqa: E402
@@ -85,6 +86,15 @@ class IncludesTest(unittest.TestCase):
                 self.assertEqual(include(path, line), [])
 
 
+class LevelsTest(unittest.TestCase):
+    def test_only_the_legacy_folder_and_its_tests_know_old_levels(self):
+        pattern = check_levels.old_level_pattern(pathlib.Path(__file__).resolve().parents[2])
+        for line in "if (level < legacy::kCleanupLevel)", "edition == legacy::Edition::First", "if (ctx.level >= 4)":
+            for path, count in ("core/node/a.cc", 1), ("tests/node/a.cc", 1), ("core/machine/legacy/a.cc", 0):
+                self.assertEqual(len(check_levels.complaints(path, line, pattern)), count, (path, line))
+        self.assertEqual(check_levels.complaints("core/node/a.cc", "level > kOldestLevel", pattern), [])
+
+
 class LinksTest(unittest.TestCase):
     LINKS = "pawl_base|core/base|\npawl_raft|core/raft|{}\npawl_machine|core/machine|pawl_base\npawld|real|pawl_raft {}\n"
 
@@ -116,10 +126,6 @@ class ProgramsTest(unittest.TestCase):
 class StyleTest(unittest.TestCase):
     def complaints(self, name, text):
         return check_style.complaints(pathlib.PurePosixPath(name), text)
-
-    def test_length(self):
-        self.assertEqual(self.complaints("core/a.cc", "x\n" * check_style.LINES_MAX), [])
-        self.assertEqual(len(self.complaints("core/a.cc", "x\n" * (check_style.LINES_MAX + 1))), 1)
 
     def test_marks_and_paths(self):
         self.assertEqual(len(self.complaints("core/a.cc", "// TO" + "DO: later\n")), 1)

@@ -37,7 +37,7 @@ class ClockRecovery : public testing::Test {
   }
 
   StoreStory story;
-  FeatureLevel level = kIsolationLevel;
+  FeatureLevel level = kSupportedLevel;
 };
 
 TEST_F(ClockRecovery, AnAbsoluteExpiryCountsFromTheCurrentClocksAndTimestampsStayAhead) {
@@ -54,7 +54,7 @@ TEST_F(ClockRecovery, AnAbsoluteExpiryCountsFromTheCurrentClocksAndTimestampsSta
 }
 
 TEST_F(ClockRecovery, EntriesOfLevel2ReplayAsTheyDid) {
-  level = kStoreLevel;
+  level = kNoLevel;
   jump_ahead_and_back();
   EXPECT_FALSE(set_for_an_hour());
   EXPECT_EQ(story.machine.head().lagging_clock, WallTime{});

@@ -1,4 +1,4 @@
-// Holds, the queue and the work budget of one group at feature level 3, and the change from level 2.
+// Holds, the queue and the work budget of one group, and the change from the holds of level 2.
 
 #include <gtest/gtest.h>
 
@@ -19,6 +19,7 @@ namespace {
 
 using machine::Outcome;
 using machine::Transaction;
+using machine::legacy::kIsolationLevel;
 using store::operation;
 using store::status_of;
 
@@ -87,7 +88,7 @@ class Contention : public testing::Test {
   }
 
   store::StoreStory story;
-  machine::Rules rules{.level = kIsolationLevel};
+  machine::Rules rules;
   std::vector<std::string> completed;
 
  private:
@@ -138,15 +139,15 @@ TEST_F(Contention, APrefixHoldsOnlyItsKeys) {
   EXPECT_EQ(value_of("jobs/{other}1"), "v");
 }
 
-TEST_F(Contention, HoldsFromLevelTwoShrinkAtLevelThreeForGood) {
-  rules = {};
+TEST_F(Contention, HoldsFromLevelTwoShrinkForGood) {
+  rules.level = kNoLevel;
   const Vote vote = prepare(steps({scan("jobs/")}));
   EXPECT_TRUE(waits(put("orders/1")));
-  rules.level = kIsolationLevel;
+  rules = {};
   entry({});
   EXPECT_EQ(value_of("orders/1"), "v");
   EXPECT_TRUE(story.restart());
-  rules = {};
+  rules.level = kNoLevel;
   EXPECT_FALSE(waits(put("orders/2")));
   EXPECT_EQ(status_of(finish(vote)), "ok");
 }
@@ -184,7 +185,7 @@ TEST_F(Contention, AReleaseWaitsOnlyIfARangeHoldsKeysOfItsSession) {
 TEST_F(Contention, FromLevelFourAQueuedReadDelaysOnlyNewHolds) {
   const std::vector<machine::Query> reads{machine::SequenceList{}, operation({store::ScanKeysRequest{}})};
   for (const machine::Query& read : reads) {
-    for (const FeatureLevel level : {kIsolationLevel, kCleanupLevel}) {
+    for (const FeatureLevel level : {kIsolationLevel, machine::legacy::kCleanupLevel, kSupportedLevel}) {
       story = {};
       completed.clear();
       rules.level = level;
@@ -202,7 +203,6 @@ TEST_F(Contention, FromLevelFourAQueuedReadDelaysOnlyNewHolds) {
 }
 
 TEST_F(Contention, AWriteLeavesTheQueueBeforeAReadThatStillWaits) {
-  rules.level = kCleanupLevel;
   prepare(steps({machine::draw("stuck")}));
   const Vote vote = prepare(steps({put("k", "first")}));
   EXPECT_NE(reply_as<Queued>(send({LoggedRead{machine::Query(machine::SequenceList{})}}).value()), nullptr);
@@ -233,12 +233,12 @@ TEST_F(Contention, NoRevisionMatchesATransactionsOwnWrite) {
 }
 
 TEST_F(Contention, AHoldThatLevelTwoCannotFinishIsAppliedAsItVoted) {
-  rules = {};
+  rules.level = kNoLevel;
   const Vote vote = prepare(naming(store::kPendingTimestamp));
   EXPECT_EQ(status_of(*vote.then_branch->outcome), "ok");
   EXPECT_EQ(status_of(finish(vote)), "invalid-argument");
   EXPECT_TRUE(story.restart());
-  rules.level = kIsolationLevel;
+  rules = {};
   EXPECT_EQ(status_of(finish(vote)), "ok");
   EXPECT_EQ(value_of("b"), "6");
   const auto freed = story.machine.take_freed_holds();
@@ -385,7 +385,6 @@ TEST_F(Contention, ARecreatedStreamRefusesAStaleOffset) {
 }
 
 TEST_F(Contention, DeletingACounterOrASpaceWaitsForAPreparedDeletionOfItsKeys) {
-  rules.level = kCleanupLevel;
   const std::vector<std::pair<std::string, machine::StoreOperation>> cases{
       {"", operation({store::DeleteCounterRequest{.key = "q/t"}})},
       {"s", operation({store::DeleteCounterRequest{.space = "s", .key = "q/t"}})},
@@ -401,7 +400,6 @@ TEST_F(Contention, DeletingACounterOrASpaceWaitsForAPreparedDeletionOfItsKeys) {
 }
 
 TEST_F(Contention, DeletingACounterWaitsForAPreparedDeletionOfIt) {
-  rules.level = kCleanupLevel;
   const machine::StoreOperation deletion = operation({store::DeleteCounterRequest{"", "q/t"}});
   const Vote vote = prepare(steps({deletion}));
   EXPECT_TRUE(waits(deletion)) << "both would report that they have deleted it";

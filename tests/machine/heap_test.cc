@@ -25,8 +25,6 @@ class Heap : public testing::Test {
     std::size_t allocations;
   };
 
-  Heap() { story.rules.level = kSupportedLevel; }
-
   /// For each of kCount requests, once their rows are written.
   Cost cost_of(const std::function<Request(std::size_t)>& make) {
     const std::size_t bytes = counted_heap::bytes();

@@ -23,7 +23,7 @@ class HistoryLimit : public testing::Test {
   }
 
   store::StoreStory story;
-  FeatureLevel level = kCleanupLevel;
+  FeatureLevel level = kSupportedLevel;
 
  private:
   std::vector<Outcome> entry(const std::vector<Request>& requests) {
@@ -72,7 +72,6 @@ TEST_F(HistoryLimit, TheRecentHistoryDoesNotUndoARequestedCompaction) {
 }
 
 TEST_F(HistoryLimit, ADeletionExceedsTheHistoryExactlyIfItCannotBeReadBack) {
-  level = kUndoLevel;
   const auto fill_and_delete = [&] {
     std::uint64_t before = 0;
     for (const char* key : {"a", "b"}) {
@@ -96,6 +95,7 @@ TEST_F(HistoryLimit, ADeletionExceedsTheHistoryExactlyIfItCannotBeReadBack) {
 }
 
 TEST_F(HistoryLimit, AnEntryOfLevel4RepliesToADeletionAsItsReleaseDid) {
+  level = legacy::kCleanupLevel;
   limit_history(1);
   ASSERT_TRUE(run(operation({store::SetKeyRequest{.key = "a"}})));
   const Outcome done = run(operation({store::DeleteRangeRequest{.start = "a"}}));

@@ -248,7 +248,7 @@ TEST(Idempotency, ClocksAtTheirLimitsDoNotWrap) {
   story.wall = WallTime{INT64_MAX};
   EXPECT_EQ(story.next("s", "ffffffff-ffff-7000-8000-000000000001"), "r2 2..2");
   story.wall = WallTime{INT64_MIN};
-  story.edition = Edition::Second;  // whose calendar may go back
+  story.edition = legacy::Edition::Second;  // whose calendar may go back
   EXPECT_EQ(story.next("s", "00000000-0000-7000-8000-000000000000"), "key-from-future");
 }
 
@@ -316,7 +316,7 @@ TEST(Idempotency, AnswersTakeRoomByTheirSize) {
 
 TEST(Idempotency, EntriesOfEarlierVersionsAreAppliedAsTheyWere) {
   Story story(Retention{.time = seconds(3600), .timed_max = 10, .free_form_max = 10});
-  story.edition = Edition::First;
+  story.edition = legacy::Edition::First;
   story.create("payments");
   story.create("flood");
   const std::int64_t ms = story.wall.ns / 1'000'000;
@@ -324,7 +324,7 @@ TEST(Idempotency, EntriesOfEarlierVersionsAreAppliedAsTheyWere) {
   for (int i = 1; i <= 10; ++i) story.next("flood", key_of_time(ms + i));
   EXPECT_EQ(story.next("payments", key_of_time(ms)), "key-expired");
   EXPECT_EQ(story.next("flood", key_of_time(ms + 9)), "r7 9..9");
-  story.edition = Edition::Current;
+  story.edition = legacy::Edition::Current;
   EXPECT_EQ(story.next("flood", key_of_time(ms + 9)), "r7 9..9") << "what they remembered is still known";
 }
 

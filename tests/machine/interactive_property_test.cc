@@ -113,18 +113,16 @@ std::string text_of(const Step& step, const StepAnswer& answer) {
 /// The text of each result, or only that of the error.
 using Results = std::vector<std::string>;
 
-Outcome apply_at_level_three(StoreStory& story, const machine::Request& request) {
+Outcome apply_request(StoreStory& story, const machine::Request& request) {
   if (auto valid = validate(request); !valid) return std::unexpected(valid.error());
   std::vector<Outcome> outcomes;
   story.index = story.index.next();
-  story.machine.apply(
-      {.index = story.index, .now = story.now, .wall = story.wall, .rules = {.level = kIsolationLevel}},
-      {request}, outcomes);
+  story.machine.apply({.index = story.index, .now = story.now, .wall = story.wall}, {request}, outcomes);
   return outcomes.at(0);
 }
 
 Results run_in_one_request(StoreStory& story, const std::vector<Step>& steps) {
-  const Outcome outcome = apply_at_level_three(story, {{}, machine::Transaction{{}, steps}});
+  const Outcome outcome = apply_request(story, {{}, machine::Transaction{{}, steps}});
   if (!outcome) return {"failed"};
   Results results;
   for (const StepAnswer& answer : std::get<machine::Transacted>(*outcome).answers)
@@ -138,9 +136,9 @@ class StoryPort final : public Port {
 
   void submit(Ask ask, std::function<void(const Response&)> done) override {
     const auto* request = std::get_if<machine::Request>(&ask);
-    done({request != nullptr ? apply_at_level_three(story_, *request)
+    done({request != nullptr ? apply_request(story_, *request)
                              : story_.machine.query(std::get<machine::Query>(ask), story_.now),
-          1, kIsolationLevel});
+          1});
   }
   void post(machine::Request /*request*/) override { ADD_FAILURE() << "there is no turn to end"; }
   void yield(std::function<void()> next) override { next(); }
@@ -212,8 +210,8 @@ TEST(InteractiveTransactions, AgreeWithTheSameStepsInOneRequest) {
       whole.pass(seconds(1));
       // Expiry needs an entry.
       for (StoreStory* story : {&interactive, &whole})
-        ASSERT_TRUE(apply_at_level_three(
-            *story, {{}, operation({store::SetKeyRequest{.space = "clock", .key = "tick"}})}));
+        ASSERT_TRUE(
+            apply_request(*story, {{}, operation({store::SetKeyRequest{.space = "clock", .key = "tick"}})}));
     }
   }
   EXPECT_GT(committed, 3000);

@@ -65,7 +65,7 @@ class NameKinds : public testing::Test {
   }
 
   StateMachine state;
-  FeatureLevel level = kStoreLevel;
+  FeatureLevel level = kSupportedLevel;
 
  private:
   LogIndex index_;
@@ -77,18 +77,17 @@ TEST_F(NameKinds, TransactionsFailOnlyFromLevel3) {
       SequenceCompare{"seats", Compared::Value, Relation::Less, 9}, SequenceStands{"seats"}};
   const std::vector<StoreOperation> reads{store::operation({store::GetKeyRequest{.key = "visits"}}),
                                           store::operation({store::KeyExistsRequest{.key = "visits"}})};
-  for (const FeatureLevel each : {kStoreLevel, kIsolationLevel}) {
+  for (const FeatureLevel each : {kNoLevel, legacy::kIsolationLevel, kSupportedLevel}) {
     level = each;
-    for (const Condition& it : conditions) EXPECT_EQ(branch({it}) == "wrong-type", level == kIsolationLevel);
+    for (const Condition& it : conditions) EXPECT_EQ(branch({it}) == "wrong-type", level != kNoLevel);
     for (const StoreOperation& read : reads) {
-      EXPECT_EQ(summary(run(Transaction{{}, {read}})), level == kIsolationLevel ? "wrong-type" : "then");
+      EXPECT_EQ(summary(run(Transaction{{}, {read}})), level != kNoLevel ? "wrong-type" : "then");
       EXPECT_EQ(summary(state.query(read)), "wrong-type");
     }
   }
 }
 
 TEST_F(NameKinds, AnAnswerThatDoesNotDependOnTheKindStands) {
-  level = kIsolationLevel;
   const Condition undefined = on_key("visits", Target::Version, 0);
   EXPECT_EQ(branch({undefined, on_key("seats", Target::Number, 5)}), "wrong-type");
   EXPECT_EQ(branch({undefined, on_key("seats", Target::Number, 6)}), "else");
@@ -97,7 +96,6 @@ TEST_F(NameKinds, AnAnswerThatDoesNotDependOnTheKindStands) {
 }
 
 TEST_F(NameKinds, ANameThatChangedItsKindHasChanged) {
-  level = kIsolationLevel;
   const auto read_at = static_cast<std::int64_t>(state.keys().find("", "seats")->revision());
   ASSERT_TRUE(run(store::operation({store::DeleteKeyRequest{.key = "seats"}})));
   const auto created = std::get<Reserved>(run(SequenceReserve{"seats", 1, OnMissing::Create}).value());
@@ -113,14 +111,12 @@ TEST_F(NameKinds, ANameThatChangedItsKindHasChanged) {
 }
 
 TEST_F(NameKinds, AVoteNamesTheCause) {
-  level = kIsolationLevel;
   const commit::Vote vote = prepare({{on_key("visits", Target::Number, 1)}, {}});
   EXPECT_EQ(summary(vote.fenced.value_or(Transacted{})), "wrong-type");
   EXPECT_FALSE(vote.failed_condition);
 }
 
 TEST_F(NameKinds, ASecondProbeNoticesANewSequence) {
-  level = kIsolationLevel;
   commit::Probe probe{.part = Transaction{{}, {store::operation({store::GetKeyRequest{.key = "late"}})}}};
   const auto first = *commit::reply_as<commit::Vote>(commit::answer_probe(state, probe, {}).value());
   probe.since = first.timestamp;
@@ -134,7 +130,6 @@ TEST_F(NameKinds, ASecondProbeNoticesANewSequence) {
 }
 
 TEST_F(NameKinds, TheCatalogListsNamedAndPreparedSpaces) {
-  level = kIsolationLevel;
   for (const char* space : {"b", "a", "ranged:r-2"}) ASSERT_TRUE(run(set(space, "k")));
   ASSERT_TRUE(run(store::operation({store::SplitRangeRequest{.space = "ranged:r", .key = "m"}})));
   ASSERT_TRUE(run(store::operation({store::CreateStreamRequest{"hidden"}})));

@@ -11,8 +11,6 @@ namespace {
 
 class PortKeys : public testing::Test {
  protected:
-  PortKeys() { story.rules.level = kUndoLevel; }
-
   std::string client_key(Duration ahead = {}) {
     return key_of_time((story.wall + ahead).ns / 1'000'000, ++count_);
   }
@@ -71,11 +69,10 @@ TEST_F(PortKeys, AFloodOfThemEvictsNoKeyOfAClient) {
   EXPECT_EQ(increment(used), "1");
 }
 
-TEST_F(PortKeys, TheyNeedLevel5AndAreRecognisedByALeaderThatDoesNotKnowItYet) {
+TEST_F(PortKeys, TheyAreRecognisedInAnEntryOfLevel4) {
   const std::string own = port_key();
-  EXPECT_EQ(commit::required_level(Request{own, draw("n")}), kUndoLevel);
   EXPECT_EQ(increment(own), "1");
-  story.rules.level = kCleanupLevel;
+  story.rules.level = legacy::kCleanupLevel;
   EXPECT_EQ(increment(own), "1");
   EXPECT_EQ(increment(kPortKeyMark + std::string("other")), "invalid-argument");
 }

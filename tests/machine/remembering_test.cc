@@ -24,11 +24,11 @@ TEST(Remembering, AKeyBelongsToARoot) {
 TEST(Remembering, KeysFromWhenTheyBelongedToNamesAreStillKnown) {
   Story story;
   for (const std::string& key : {std::string("k"), key_of_time(ms_of(story))}) {
-    story.edition = Edition::Second;
+    story.edition = legacy::Edition::Second;
     const std::vector<Operation> asked{draw("a/x"), draw("a/y"), draws("a/x", 30)};
     std::vector<Outcome> first;
     for (const Operation& it : asked) first.push_back(story.ask(it, key));
-    story.edition = Edition::Current;
+    story.edition = legacy::Edition::Current;
     for (std::size_t i = 0; i < asked.size(); ++i) EXPECT_EQ(story.ask(asked[i], key), first[i]);
   }
 }

@@ -14,9 +14,8 @@ namespace {
 
 constexpr std::size_t kValueBytes = 500'000;
 
-StoreStory with_value(FeatureLevel level, std::size_t bytes = kValueBytes) {
+StoreStory with_value(std::size_t bytes = kValueBytes) {
   StoreStory story;
-  story.rules.level = level;
   story.reply(SetKeyRequest{"s", "k", Bytes(std::string(bytes, '.'))});
   return story;
 }
@@ -40,7 +39,7 @@ std::vector<Step> small_rewrites() {
 TEST(RewrittenValues, EachWriteCostsTheHistoryOnlyItsOwnSize) {
   constexpr std::size_t kWrites = 50;
   for (const Step& step : small_rewrites()) {
-    StoreStory story = with_value(kUndoLevel);
+    StoreStory story = with_value();
     for (std::size_t done = 0; done < kWrites; ++done) ASSERT_EQ(status_of(story.run(step)), "ok");
     EXPECT_LT(story.machine.store_usage().history_bytes, kWrites * 500);
     EXPECT_TRUE(story.restart());
@@ -51,7 +50,7 @@ TEST(RewrittenValues, EachWriteCostsTheHistoryOnlyItsOwnSize) {
 TEST(RewrittenValues, ATransactionMayRewriteOneValueThousandsOfTimes) {
   constexpr std::size_t kWrites = 3000;
   for (const Step& step : small_rewrites()) {
-    StoreStory story = with_value(kUndoLevel);
+    StoreStory story = with_value();
     ASSERT_EQ(status_of(story.submit(same_steps(kWrites, step))), "ok");
     EXPECT_LT(story.machine.store_usage().history_bytes, kWrites * 500 + kValueBytes);
     EXPECT_TRUE(story.restart());
@@ -60,16 +59,15 @@ TEST(RewrittenValues, ATransactionMayRewriteOneValueThousandsOfTimes) {
 }
 
 TEST(RewrittenValues, BelowLevel5TheyCostWholeValues) {
-  StoreStory story = with_value(kCleanupLevel);
+  StoreStory story = with_value();
+  story.rules.level = machine::legacy::kCleanupLevel;
   story.reply(AppendKeyRequest{"s", "k", Bytes("x"), 7});
   EXPECT_GT(story.machine.store_usage().history_bytes, kValueBytes);
   EXPECT_EQ(status_of(story.submit(same_steps(20, small_rewrites()[0]))), "exhausted");
-  EXPECT_EQ(commit::required_level({{}, same_steps(4, small_rewrites()[2])}), kStoreLevel);
-  EXPECT_EQ(commit::required_level({{}, same_steps(5, small_rewrites()[2])}), kUndoLevel);
 }
 
 TEST(RewrittenValues, TheZerosBeforeAnOffsetCount) {
-  StoreStory story = with_value(kUndoLevel);
+  StoreStory story = with_value();
   machine::Transaction fills;
   for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h", "i"})
     fills.steps.emplace_back(operation({AppendKeyRequest{"s", key, Bytes("x"), 1'000'000}}));
@@ -78,7 +76,7 @@ TEST(RewrittenValues, TheZerosBeforeAnOffsetCount) {
 }
 
 TEST(RewrittenValues, AFailedTransactionLeavesTheValueAndItsCopiesAlone) {
-  StoreStory story = with_value(kUndoLevel, 1000);
+  StoreStory story = with_value(1000);
   const Digest before = story.machine.keys().digest();
   const machine::StoreUsage usage = story.machine.store_usage();
   machine::Transaction writes = same_steps(40, {AppendKeyRequest{"s", "k", Bytes("xy"), 999}});
@@ -100,7 +98,7 @@ TEST(RewrittenValues, AFailedTransactionLeavesTheValueAndItsCopiesAlone) {
 TEST(RewrittenValues, TheHistoryReturnsEveryEarlierValue) {
   std::mt19937 random(1);  // NOLINT(cert-msc32-c, cert-msc51-cpp): the test is repeatable
   std::vector<std::string> values{std::string(4000, '.')};
-  StoreStory story = with_value(kUndoLevel, values.front().size());
+  StoreStory story = with_value(values.front().size());
   story.retention.history_bytes = 200'000;
   while (values.size() < 1500) {
     machine::Transaction writes;
@@ -123,7 +121,7 @@ TEST(RewrittenValues, TheHistoryReturnsEveryEarlierValue) {
 }
 
 TEST(RewrittenValues, AnEarlierValueFollowsFromAColdOne) {
-  StoreStory story = with_value(kUndoLevel, 4000);
+  StoreStory story = with_value(4000);
   story.reply(AppendKeyRequest{"s", "k", Bytes("ab"), 1});
   story.reply(AppendKeyRequest{"s", "k", Bytes("c"), 2});
   const Version& newest = *story.machine.keys().find("s", "k");

@@ -113,28 +113,28 @@ TEST_F(Roots, AGuardIsStillToComeByItsOwnRoot) {
 }
 
 TEST_F(Roots, EntriesFromBeforeKeepTheirNumbersAndAllThatFollowsIsAbove) {
-  story.edition = Edition::Second;
+  story.edition = legacy::Edition::Second;
   EXPECT_EQ((Numbers{revision("a"), revision("b/1"), token("a"), token("c")}), (Numbers{1, 1, 3, 4}));
   for (int i = 0; i < 20; ++i) revision("b/1");
   story.ask(LockRelease{"a", 3});
   EXPECT_EQ(root_rows(), 0);
   start_again();
-  story.edition = Edition::Current;
+  story.edition = legacy::Edition::Current;
   EXPECT_EQ((Numbers{token("a"), revision("b/1"), revision("b/2"), token("new")}), (Numbers{5, 22, 23, 5}));
   start_again();
 }
 
 TEST_F(Roots, ASequenceFromBeforeNeverStaysAtItsRevision) {
-  story.edition = Edition::Second;
+  story.edition = legacy::Edition::Second;
   for (int i = 0; i < 10; ++i) revisions({draw("shop/a"), draw("shop/b")});
   revision("shop/b");
-  story.edition = Edition::Current;
+  story.edition = legacy::Edition::Current;
   EXPECT_EQ(revisions({draw("shop/a"), draw("shop/b")}), (Numbers{11, 12}));
 }
 
 // The number is that of the last version before roots counted.
 TEST_F(Roots, EntriesFromBeforeMakeTheVeryStatesThatTheyMade) {
-  story.edition = Edition::Second;
+  story.edition = legacy::Edition::Second;
   const std::int64_t ms = story.wall.ns / 1'000'000;
   const std::vector<std::string> names{"a", "a/x", "{a}y", "b/z"};
   Hasher told;

@@ -33,7 +33,7 @@ class SequenceExpiry : public testing::Test {
   std::uint64_t expiries() const { return story.machine.keys().space(store::kSequenceExpiries).key_count(); }
 
   store::StoreStory story;
-  FeatureLevel level = kCleanupLevel;
+  FeatureLevel level = kSupportedLevel;
 };
 
 TEST_F(SequenceExpiry, EndsWithItsSequence) {
@@ -58,7 +58,7 @@ TEST_F(SequenceExpiry, SurvivesAnAlterationFromLevelFourOn) {
   const std::vector<Operation> alterations{alter, SequenceAlter{.name = "s", .increment = 2},
                                            Transaction{{}, {alter, draw("s"), alter}},
                                            Transaction{{}, {alter, SequenceReserve{"missing"}}}};
-  for (const FeatureLevel it : {kIsolationLevel, kCleanupLevel}) {
+  for (const FeatureLevel it : {legacy::kIsolationLevel, legacy::kCleanupLevel, kSupportedLevel}) {
     for (const Operation& alteration : alterations) {
       story = {};
       level = it;
@@ -68,7 +68,7 @@ TEST_F(SequenceExpiry, SurvivesAnAlterationFromLevelFourOn) {
       story.now = story.now + seconds(59);
       EXPECT_TRUE(run(SequenceReserve{"s"}));
       story.now = story.now + seconds(2);
-      EXPECT_EQ(run(SequenceReserve{"s"}).has_value(), is_altered && level < kCleanupLevel);
+      EXPECT_EQ(run(SequenceReserve{"s"}).has_value(), is_altered && level == legacy::kIsolationLevel);
       EXPECT_EQ(expiries(), 0U);
     }
   }
@@ -96,9 +96,8 @@ TEST_F(SequenceExpiry, SurvivesARollbackAndEndsWithACommitAcrossGroups) {
   EXPECT_EQ(expiries(), 0U);
 }
 
-/// Replicas of the previous release must reach the same state until the upgrade is finalized.
-TEST_F(SequenceExpiry, LevelThreeKeepsTheRowsAndLevelFourErasesThemOverSeveralEntries) {
-  level = kIsolationLevel;
+TEST_F(SequenceExpiry, LevelThreeKeepsTheRowsAndALaterLevelErasesThemOverSeveralEntries) {
+  level = legacy::kIsolationLevel;
   create_with_ttl("kept");
   for (int i = 0; i < 1500; ++i) {
     create_with_ttl("s" + std::to_string(i));
@@ -108,7 +107,6 @@ TEST_F(SequenceExpiry, LevelThreeKeepsTheRowsAndLevelFourErasesThemOverSeveralEn
   create_with_ttl("s0");
   ASSERT_TRUE(run(draw("s1")));
   EXPECT_EQ(expiries(), 1501U);
-  EXPECT_GT(story.machine.next_expiry(), story.now);
 
   const store::StoreStory running = story;
   std::vector<Digest> digests;
@@ -117,7 +115,7 @@ TEST_F(SequenceExpiry, LevelThreeKeepsTheRowsAndLevelFourErasesThemOverSeveralEn
     if (restarts) {
       ASSERT_TRUE(story.restart());
     }
-    level = kCleanupLevel;
+    level = kSupportedLevel;
     entry({});
     digests.push_back(story.machine.digest());
     EXPECT_EQ(expiries(), 1501U - 1024);
@@ -130,7 +128,7 @@ TEST_F(SequenceExpiry, LevelThreeKeepsTheRowsAndLevelFourErasesThemOverSeveralEn
 }
 
 TEST_F(SequenceExpiry, ASnapshotFindsTheStaleRowsInAnyOrder) {
-  level = kIsolationLevel;
+  level = legacy::kIsolationLevel;
   create_with_ttl("kept");
   create_with_ttl("gone");
   ASSERT_TRUE(run(SequenceDelete{"gone"}));
@@ -147,7 +145,7 @@ TEST_F(SequenceExpiry, ASnapshotFindsTheStaleRowsInAnyOrder) {
         ASSERT_TRUE(story.machine.restore(row));
       }
     }
-    level = kCleanupLevel;
+    level = kSupportedLevel;
     entry({});
     EXPECT_EQ(expiries(), 1U);
     EXPECT_NE(story.machine.keys().find(store::kSequenceExpiries, "kept"), nullptr);

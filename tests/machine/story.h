@@ -109,7 +109,7 @@ class Story {
   WallTime wall{seconds(1'000'000).ns};
   /// As entries say them.
   Retention retention;
-  Edition edition = Edition::Current;
+  legacy::Edition edition{};
   Rules rules;
 };
 

@@ -38,7 +38,6 @@ TEST(Backlog, AllKindsShareOneLimit) {
       for (const AskNode second : {read, write}) {
         Options options;
         options.waiting_count_max = kLimit;
-        options.raft.members.level = kSupportedLevel;
         Cluster cluster(3, options);
         const std::uint64_t leader = cluster.elect();
         cluster.pass(milliseconds(200));

@@ -11,7 +11,6 @@ namespace {
 
 Options with_lease_checkpoints() {
   Options options;
-  options.raft.members.level = kIsolationLevel;
   options.lease_checkpoint_interval = seconds(1);
   return options;
 }

@@ -19,15 +19,9 @@ Ask take_two_numbers(GroupId home, GroupId other) {
   return machine::Request{{}, machine::Transaction{{}, {step(home), step(other)}}};
 }
 
-Nodes settled_with_transactions() {
-  Options options;
-  options.raft.members.level = kIsolationLevel;
-  return settled(3, options);
-}
-
 TEST(CutLinks, EveryNodeCommitsAcrossGroupsAndLeadershipReturnsAfterwards) {
   for (const bool is_two_way : {false, true}) {
-    Nodes nodes = settled_with_transactions();
+    Nodes nodes = settled(3);
     const Leaderships before = leaderships(nodes);
     nodes.cut_link(1, 2);
     if (is_two_way) nodes.cut_link(2, 1);
@@ -45,7 +39,7 @@ TEST(CutLinks, EveryNodeCommitsAcrossGroupsAndLeadershipReturnsAfterwards) {
 }
 
 TEST(CutLinks, AHoldIsResolvedThoughItsLeaderCannotReachTheHomeGroup) {
-  Nodes nodes = settled_with_transactions();
+  Nodes nodes = settled(3);
   const GroupId home{1};
   const GroupId other{3};
   const std::uint64_t coordinator = nodes.leader(other);

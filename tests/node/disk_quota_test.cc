@@ -13,11 +13,6 @@ constexpr std::uint64_t kMib = 1U << 20U;
 
 class FullVolume : public testing::Test {
  protected:
-  static Options at_level_3() {
-    Options options;
-    options.raft.members.level = kIsolationLevel;
-    return options;
-  }
   std::string status_of(Ask content) {
     const machine::Outcome outcome = nodes.call(1, std::move(content)).outcome;
     nodes.pass(milliseconds(100));
@@ -28,7 +23,7 @@ class FullVolume : public testing::Test {
     return status_of(machine::Request{{}, store::operation({request})});
   }
 
-  Nodes nodes = settled(3, at_level_3());
+  Nodes nodes = settled(3);
 };
 
 TEST_F(FullVolume, TheQuotaCountsAllGroupsAndLetsEverythingButGrowthPass) {
@@ -79,7 +74,6 @@ TEST(Quotas, ARetryWhoseRecordIsGoneIsToldThatItsKeyHasExpired) {
   for (const Obstacle obstacle : {Memory, Disk, EphemeralMemory, EphemeralGuard}) {
     SCOPED_TRACE(static_cast<int>(obstacle));
     Options options;
-    options.raft.members.level = kIsolationLevel;
     options.retention.time = seconds(1);
     if (obstacle == Memory) options.quota.sequence_bytes = 150'000;
     if (obstacle == EphemeralMemory) options.ephemeral_bytes_max = 150'000;

@@ -8,7 +8,7 @@ namespace {
 /// The leader removes itself while a client waits for an in-memory lock.
 class LeaderThatRemovesItself {
  public:
-  LeaderThatRemovesItself() : cluster_(3, options()), leader_(cluster_.elect()) {
+  LeaderThatRemovesItself() : cluster_(3), leader_(cluster_.elect()) {
     machine::LockAcquire acquire{.name = "a", .owner = "", .lease = kLease, .in_memory = true};
     std::ignore = call(acquire);
     acquire.wait = seconds(5);
@@ -38,11 +38,6 @@ class LeaderThatRemovesItself {
  private:
   static constexpr Duration kLease = milliseconds(100);
 
-  static Options options() {
-    Options options;
-    options.raft.members.level = kIsolationLevel;
-    return options;
-  }
   machine::Outcome call(const machine::LockAcquire& acquire) {
     const ClientRef client = cluster_.ask(leader_, machine::Request{{}, acquire});
     cluster_.settle();

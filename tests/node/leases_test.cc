@@ -294,9 +294,7 @@ TEST(Leases, SlowWorkBeforeARenewalPostponesNothing) {
 }
 
 TEST(Leases, ANewLeaderPromisesNothingWhileAnExpiryWaitsForATransaction) {
-  Options options;
-  options.raft.members.level = kIsolationLevel;
-  Cluster cluster(3, options);
+  Cluster cluster(3);
   const std::uint64_t first = elect_and_lock(cluster, seconds(2));
   cluster.pass(seconds(1));
   ASSERT_EQ(entries_of_renewal(cluster, first), 1U);

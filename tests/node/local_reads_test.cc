@@ -8,9 +8,8 @@ namespace {
 
 constexpr GroupId kGroup{4};
 
-Nodes cluster_of(std::uint64_t count, FeatureLevel level = kCleanupLevel) {
+Nodes cluster_of(std::uint64_t count) {
   Options options;
-  options.raft.members.level = level;
   options.replicas = count;
   return settled(count, options);
 }
@@ -30,17 +29,15 @@ std::string value_in(const ClientReply& reply) {
   return entry ? std::string(entry->value.view()) : "none";
 }
 
-TEST(LocalReads, AFollowerSeesTheLastWriteAndForwardsOnlyBelowLevel4) {
+TEST(LocalReads, AFollowerSeesTheLastWriteWithoutForwarding) {
   for (const std::uint64_t count : {3U, 5U}) {
-    for (const FeatureLevel level : {kIsolationLevel, kCleanupLevel}) {
-      Nodes nodes = cluster_of(count, level);
-      const std::uint64_t leader = nodes.leader(kGroup);
-      for (const std::string value : {"a", "b", "c"}) {
-        ASSERT_TRUE(nodes.call(leader, put(kGroup, value)).outcome.has_value());
-        EXPECT_EQ(value_in(nodes.call(leader % count + 1, get(kGroup))), value);
-      }
-      EXPECT_EQ(nodes.node(leader).group(kGroup).status().forwarded_ids, level == kCleanupLevel ? 0U : 3U);
+    Nodes nodes = cluster_of(count);
+    const std::uint64_t leader = nodes.leader(kGroup);
+    for (const std::string value : {"a", "b", "c"}) {
+      ASSERT_TRUE(nodes.call(leader, put(kGroup, value)).outcome.has_value());
+      EXPECT_EQ(value_in(nodes.call(leader % count + 1, get(kGroup))), value);
     }
+    EXPECT_EQ(nodes.node(leader).group(kGroup).status().forwarded_ids, 0U);
   }
 }
 

@@ -38,7 +38,7 @@ class Outage : public testing::Test {
     cluster.settle();
   }
 
-  Cluster cluster{3, options_at(kIsolationLevel)};
+  Cluster cluster{3, options_at(kSupportedLevel)};
   std::uint64_t leader = cluster.elect();
 };
 
@@ -129,12 +129,13 @@ TEST_F(Outage, ASlowStepOfAnEarlierTermExtendsNothing) {
   EXPECT_EQ(outage, Duration{});
 }
 
-TEST_F(Outage, ThereIsNoGraceBeforeTheUpgradeIsFinalized) {
-  cluster = Cluster(3, options_at(kStoreLevel));
+TEST_F(Outage, ThereIsGraceEvenIfTheLogHasNoLevel) {
+  cluster = Cluster(3, options_at(kNoLevel));
   leader = cluster.elect();
   acquire("a", seconds(2));
   lose_quorum_for(seconds(5));
-  EXPECT_FALSE(is_held("a"));
+  EXPECT_TRUE(is_held("a"));
+  EXPECT_EQ(state().rules().level, kOldestLevel);
 }
 
 }  // namespace

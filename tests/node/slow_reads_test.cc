@@ -9,7 +9,6 @@ namespace {
 TEST(SlowReads, ALeaderThatCannotReadItsValuesHandsOverForGood) {
   for (const GroupId group : {kFirstGroup, GroupId{4}}) {
     Options options;
-    options.raft.members.level = kCleanupLevel;
     options.cache_bytes = 300;
     options.rows_age = seconds(1);
     Nodes nodes = settled(3, options);

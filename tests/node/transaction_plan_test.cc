@@ -12,7 +12,7 @@ TEST(TransactionPlan, ALostGuardComesBeforeTheRefusalOfAnyOtherGroup) {
   machine::Transaction transaction;
   for (const GroupId group : {GroupId{1}, GroupId{2}})
     transaction.steps.emplace_back(store::operation({store::SetKeyRequest{.key = name_in(group)}}));
-  const TransactionPlan plan({{}, transaction}, kGroups, {}, {.level = kCleanupLevel});
+  const TransactionPlan plan({{}, transaction}, kGroups, {}, {});
   for (const ErrorCode other : {ErrorCode::Unsupported, ErrorCode::WrongType}) {
     for (const std::uint64_t guarded : {1U, 2U}) {
       TransactionPlan::Votes votes;

@@ -9,7 +9,6 @@ namespace {
 
 TEST(Turns, WritesThatArriveTogetherAreNotDelayedBeyondTheLimit) {
   Options options;
-  options.raft.members.level = kIsolationLevel;
   options.waiting_bytes_max = 10'000;
   Cluster cluster(3, options);
   const std::uint64_t leader = cluster.elect();
@@ -32,9 +31,7 @@ TEST(Turns, WritesThatArriveTogetherAreNotDelayedBeyondTheLimit) {
 }
 
 TEST(Turns, NobodyWaitsForATurnAtALeaderThatHasRemovedItself) {
-  Options options;
-  options.raft.members.level = kIsolationLevel;
-  Cluster cluster(3, options);
+  Cluster cluster(3);
   const std::uint64_t leader = cluster.elect();
   commit::Pin pin{.owner = 1, .duration_ms = 1000};
   pin.reads =
@@ -63,9 +60,7 @@ TEST(Turns, NobodyWaitsForATurnAtALeaderThatHasRemovedItself) {
 }
 
 TEST(Turns, AHoldOnThePartitionDoesNotStopTheOwnersReads) {
-  Options options;
-  options.raft.members.level = kIsolationLevel;
-  Cluster cluster(3, options);
+  Cluster cluster(3);
   const std::uint64_t leader = cluster.elect();
   commit::Pin pin{.owner = 1, .duration_ms = 1000};
   pin.reads =
@@ -92,7 +87,6 @@ TEST(Turns, AHoldOnThePartitionDoesNotStopTheOwnersReads) {
 
 TEST(Turns, WritesQueuedBehindAHoldCountDuringALeadershipTransfer) {
   Options options;
-  options.raft.members.level = kIsolationLevel;
   options.waiting_count_max = 4;
   Cluster cluster(3, options);
   const std::uint64_t leader = cluster.elect();

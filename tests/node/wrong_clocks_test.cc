@@ -9,18 +9,12 @@ namespace {
 
 constexpr Duration kYear = seconds(365 * 86400);
 
-Nodes settled_at_level_3() {
-  Options options;
-  options.raft.members.level = kIsolationLevel;
-  return settled(3, options);
-}
-
 void set_all_clocks(Nodes& nodes, Duration ahead) {
   for (const std::uint64_t id : {1U, 2U, 3U}) nodes.set_clock(id, ahead);
 }
 
 TEST(WrongClocks, AGroupThatWentQuiescentMeanwhileGoesByTheCurrentOnes) {
-  Nodes nodes = settled_at_level_3();
+  Nodes nodes = settled(3);
   const std::string key = name_in(GroupId{3});
   const auto set = [&](std::uint64_t expire_at_ms) {
     const store::SetKeyRequest request{.key = key, .expire_at_ms = expire_at_ms};
@@ -44,7 +38,7 @@ TEST(WrongClocks, AGroupThatWentQuiescentMeanwhileGoesByTheCurrentOnes) {
 }
 
 TEST(WrongClocks, EveryNodeNamesTheOneThatDiffersWhileItHearsIt) {
-  Nodes nodes = settled_at_level_3();
+  Nodes nodes = settled(3);
   nodes.set_clock(2, seconds(-90));
   nodes.pass(milliseconds(200));
   for (const std::uint64_t id : {1U, 2U, 3U}) {

@@ -280,7 +280,7 @@ inline raft::Configuration any_members() {
   if (any_bool()) members.bystanders = {{7}, {9}};
   if (any_bool()) members.annex = std::string("\3\0\xff", 3);
   if (any_bool()) members.as_of = {any_unsigned()};
-  if (any_bool()) members.level = kSupportedLevel;
+  if (any_bool()) members.level = kNoLevel;
   for (std::uint64_t node = 1; node <= 3; ++node)
     if (any_bool()) members.addresses.push_back({.node = {node}, .address = "host:" + std::to_string(node)});
   return members;
@@ -296,16 +296,16 @@ inline raft::Entry any_entry(Term term, LogIndex index) {
         .logical = any_unsigned(),
         .retention = any_bool() ? machine::Retention{}
                                 : machine::Retention{seconds(5), any_unsigned() | 1U, 7, {}, any_unsigned()},
-        .edition = any_bool() ? machine::Edition::Current : machine::Edition::Second,
+        .edition = any_bool() ? machine::legacy::Edition::Current : machine::legacy::Edition::Second,
         .is_one_clock = any_bool(),
         .requests = some(any_valid_request)};
     for (std::uint32_t position = 0; position + 1 < command.requests.size(); position += 2)
       if (any_bool())
         command.origins.push_back({{any_unsigned()}, any_unsigned(), 7, position, any_bool() ? 1U : 2U});
-    if (command.now.ns > 0 && any_bool()) {
-      command.rules.level = kIsolationLevel;
+    if (any_bool())
+      command.rules.level = kNoLevel;
+    else if (command.now.ns > 0)
       command.outage = {command.now.ns / 2};
-    }
     entry.command = std::make_shared<const Command>(std::move(command));
   } else if (any_bool()) {
     entry.members = std::make_shared<const raft::Configuration>(any_members());

@@ -64,61 +64,73 @@ raft::Entry golden_entry() {
   return {.term = {6},
           .index = {300},
           .bytes = 411,
-          .command = std::make_shared<const Command>(Command{
-              .now = {1'000'000'007},
-              .wall = {1'700'000'000'000'000'000},
-              .retention = {.timed_max = 1'000'000},
-              .edition = machine::Edition::First,
-              .requests = {
-                  Request{.key = std::nullopt,
-                          .operation = machine::SequenceCreate{.name = "orders", .parameters = kParameters}},
-                  Request{.key = "0190163d-8694-739b-aea5-966c26f8ad91",
-                          .operation =
-                              machine::SequenceReserve{
-                                  .name = "orders", .count = 5, .on_missing = machine::OnMissing::Create}},
-                  Request{.key = std::nullopt,
-                          .operation =
-                              machine::SequenceReserve{
-                                  .name = "invoices", .count = 1, .on_missing = machine::OnMissing::Refuse}},
-                  Request{.key = "k", .operation = machine::SequenceDelete{"orders"}},
-              }})};
+          .command =
+              std::make_shared<const Command>(
+                  Command{.now = {1'000'000'007},
+                          .wall = {1'700'000'000'000'000'000},
+                          .retention = {.timed_max = 1'000'000},
+                          .edition = machine::legacy::Edition::First,
+                          .requests =
+                              {
+                                  Request{.key = std::nullopt,
+                                          .operation = machine::SequenceCreate{.name = "orders",
+                                                                               .parameters = kParameters}},
+                                  Request{.key = "0190163d-8694-739b-aea5-966c26f8ad91",
+                                          .operation =
+                                              machine::SequenceReserve{.name = "orders",
+                                                                       .count = 5,
+                                                                       .on_missing =
+                                                                           machine::OnMissing::Create}},
+                                  Request{.key = std::nullopt,
+                                          .operation = machine::SequenceReserve{.name = "invoices",
+                                                                                .count = 1,
+                                                                                .on_missing = machine::
+                                                                                    OnMissing::Refuse}},
+                                  Request{.key = "k", .operation = machine::SequenceDelete{"orders"}},
+                              },
+                          .rules = {.level = kNoLevel}})};
 }
 
 raft::Entry golden_entry_of_locks() {
   using machine::Request;
-  return {.term = {6},
-          .index = {301},
-          .bytes = 300,
-          .command = std::make_shared<const Command>(Command{
-              .now = {1'000'000'008},
-              .wall = {1'700'000'000'000'000'001},
-              .retention = {.timed_max = 1'000'000},
-              .edition = machine::Edition::First,
-              .requests = {
+  return {
+      .term = {6},
+      .index = {301},
+      .bytes = 300,
+      .command = std::make_shared<const Command>(Command{
+          .now = {1'000'000'008},
+          .wall = {1'700'000'000'000'000'001},
+          .retention = {.timed_max = 1'000'000},
+          .edition = machine::legacy::Edition::First,
+          .requests =
+              {
                   Request{.key = "k",
                           .operation = machine::LockAcquire{"nightly", "worker-a", seconds(30), seconds(9)}},
                   Request{.key = std::nullopt, .operation = machine::LockRenew{"nightly", 8, seconds(5)}},
                   Request{.key = std::nullopt, .operation = machine::LockRelease{"nightly", 8}},
-              }})};
+              },
+          .rules = {.level = kNoLevel}})};
 }
 
 raft::Entry golden_entry_of_guards() {
   using machine::Request;
-  return {
-      .term = {6},
-      .index = {302},
-      .bytes = 200,
-      .command = std::make_shared<const Command>(Command{
-          .now = {1'000'000'009},
-          .wall = {1'700'000'000'000'000'002},
-          .retention = {.timed_max = 1'000'000},
-          .edition = machine::Edition::First,
-          .requests = {
-              Request{.key = "k",
-                      .operation = machine::SequenceReserve{.name = "orders"},
-                      .guard = machine::Guard{"nightly", 8}},
-              Request{.key = std::nullopt, .operation = machine::LockAcquire{"pool", "", seconds(30), {}, 5}},
-          }})};
+  return {.term = {6},
+          .index = {302},
+          .bytes = 200,
+          .command = std::make_shared<const Command>(
+              Command{.now = {1'000'000'009},
+                      .wall = {1'700'000'000'000'000'002},
+                      .retention = {.timed_max = 1'000'000},
+                      .edition = machine::legacy::Edition::First,
+                      .requests =
+                          {
+                              Request{.key = "k",
+                                      .operation = machine::SequenceReserve{.name = "orders"},
+                                      .guard = machine::Guard{"nightly", 8}},
+                              Request{.key = std::nullopt,
+                                      .operation = machine::LockAcquire{"pool", "", seconds(30), {}, 5}},
+                          },
+                      .rules = {.level = kNoLevel}})};
 }
 
 raft::Entry golden_entry_of_forwarded() {
@@ -188,17 +200,30 @@ TEST(Golden, Frames) {
       node::ForwardedOutcome{.id = 8, .life = 0xabcdef, .outcome = kReserved},
       node::ForwardedOutcome{.id = 9, .life = 0xabcdef, .outcome = kReserved}};
   expect_golden("envelope_batches", encode_envelopes(origin, batched, cache).at(0));
-  expect_golden("greeting",
-                encode_greeting(origin, {.grpc_address = "127.0.0.1:7420",
-                                         .resp_address = "127.0.0.1:7422",
-                                         .birth = {.from = {.node = {2}, .number = 0xbeef},
-                                                   .to = 0xcafe,
-                                                   .list = {{1}, {2}},
-                                                   .record = {.version = 3,
-                                                              .stage = birth::Stage::Open,
-                                                              .founder = {},
-                                                              .ballot = 0,
-                                                              .members = {{{1}, 0xcafe}, {{2}, 0xbeef}}}}}));
+}
+
+TEST(Golden, Greetings) {
+  const FrameOrigin origin{.cluster = {0x1122334455667788}, .sender = {2}};
+  const Greeting greeting{.grpc_address = "127.0.0.1:7420",
+                          .resp_address = "127.0.0.1:7422",
+                          .birth = {.from = {.node = {2}, .number = 0xbeef},
+                                    .to = 0xcafe,
+                                    .list = {{1}, {2}},
+                                    .record = {.version = 3,
+                                               .stage = birth::Stage::Open,
+                                               .founder = {},
+                                               .ballot = 0,
+                                               .members = {{{1}, 0xcafe}, {{2}, 0xbeef}}}},
+                          .levels = {.supported = 6, .directory = 5, .required = 5}};
+  expect_golden("greeting_with_levels", encode_greeting(origin, greeting));
+
+  // A new node of release 0.4.0 uses this frame version, and leaves out the levels that it lacks.
+  const std::string former = golden("greeting");
+  FrameHeader header = decode_header(former.substr(0, kFrameHeaderBytes)).value();
+  header.origin = origin;
+  Greeting expected = greeting;
+  expected.levels = {kNoLevel, kNoLevel, kNoLevel};
+  EXPECT_EQ(decode_greeting(header, former.substr(kFrameHeaderBytes)).value(), expected);
 }
 
 TEST(Golden, Rows) {
@@ -247,7 +272,10 @@ TEST(Golden, Rows) {
 }
 
 TEST(Golden, WhatAnEntrySaysOfItsRules) {
-  const Command command{.now = {1}, .wall = {2}, .retention = {seconds(60), 7, 8, seconds(9), 512}};
+  const Command command{.now = {1},
+                        .wall = {2},
+                        .retention = {seconds(60), 7, 8, seconds(9), 512},
+                        .rules = {.level = kNoLevel}};
   expect_golden(
       "entry_rules",
       encode_entry(

@@ -75,7 +75,11 @@ void check_row(Sample& sample, const machine::Row& row) {
 void check_request(Sample& sample, machine::Operation operation) {
   const machine::Request request{.key = "k", .operation = std::move(operation)};
   sample.expect("fingerprint", std::to_string(machine::fingerprint(request)));
-  const Command command{.now = {1}, .wall = {2}, .edition = machine::Edition::First, .requests = {request}};
+  const Command command{.now = {1},
+                        .wall = {2},
+                        .edition = machine::legacy::Edition::First,
+                        .requests = {request},
+                        .rules = {.level = kNoLevel}};
   const std::string entry = unhex(sample.expect(
       "entry",
       hex(encode_entry({.term = {3}, .index = {4}, .command = std::make_shared<const Command>(command)}))));

@@ -35,11 +35,11 @@ class Checkpoint final : public RowBatch {
     changes_.remove(position);
     expected.erase(encode_version_key("s", position));
   }
-  std::expected<void, WireError> flush(bool may_pack = true) {
+  std::expected<void, WireError> flush() {
     changes_.normalize();
     batch_ = rows;
     reads = writes = 0;
-    BlockWriter writer(directory_, *this, may_pack);
+    BlockWriter writer(directory_, *this);
     if (auto written = writer.write(std::exchange(changes_, {"s"})); !written) return written;
     rows = batch_;
     for (auto& update : writer.take_updates()) directory_.apply(std::move(update));
@@ -105,18 +105,6 @@ TEST(VersionBlocks, HaveTheDocumentedBytes) {
   EXPECT_EQ(disk.rows, (StoredBytes{{key + 'a', "\2\2"s + std::string(14, '\0')}, {key + 'b', block}}));
 }
 
-TEST(VersionBlocks, AreNotWrittenWhileARollbackIsPossible) {
-  Checkpoint disk;
-  disk.add_run(1, 300);
-  ASSERT_TRUE(disk.flush(false));
-  EXPECT_EQ(disk.rows, disk.expected);
-  disk.add_run(301, 256);
-  disk.remove({7, 0});
-  ASSERT_TRUE(disk.flush());
-  EXPECT_EQ(disk.rows.size(), 299U + 2);
-  EXPECT_EQ(disk.reopen(), "ok");
-}
-
 TEST(VersionBlocks, ScatteredRemovalsReadNothing) {
   Checkpoint disk;
   disk.add_run(1, 1280);
@@ -168,7 +156,7 @@ TEST(VersionBlocks, FollowRandomChangesAndFreeTheirSpace) {
         disk.remove(live.back());
         live.pop_back();
       }
-      ASSERT_TRUE(disk.flush(round >= seed % 3));
+      ASSERT_TRUE(disk.flush());
       ASSERT_LE(2 * bytes_in(disk.rows), 3 * bytes_in(disk.expected)) << seed;
       if (random() % 3 == 0) {
         ASSERT_EQ(disk.reopen(), "ok") << seed;

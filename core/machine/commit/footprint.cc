@@ -63,44 +63,6 @@ GroupId group_of_root(std::string_view root, std::uint64_t groups) {
   return group_of_slot(machine::slot_of_root(root), groups);
 }
 
-FeatureLevel level_of_step(const auto& step) {
-  const auto* reserve = std::get_if<machine::SequenceReserve>(&step);
-  if (reserve != nullptr && reserve->on_missing == machine::OnMissing::CreateOrAddToKey) return kStoreLevel;
-  const auto* range = store::request_as<store::DeleteRangeRequest>(step);
-  if (range != nullptr && range->within_history) return kUndoLevel;
-  if (store::request_as<store::DeleteSpaceRequest>(step) != nullptr ||
-      store::request_as<store::DeleteCounterRequest>(step) != nullptr ||
-      store::request_as<store::ImportRequest>(step) != nullptr)
-    return kCleanupLevel;
-  const auto* offset = store::request_as<store::CommitOffsetRequest>(step);
-  if (offset != nullptr && offset->if_stream_id != 0) return kIsolationLevel;
-  const auto* compact = store::request_as<store::CompactRequest>(step);
-  if (compact != nullptr && compact->skip_to != 0) return kIsolationLevel;
-  const auto* receipt = store::request_as<store::Receipt>(step);
-  if (receipt != nullptr && receipt->next_revision) return kUndoLevel;
-  if (receipt != nullptr && receipt->ephemeral) return kIsolationLevel;
-  return std::holds_alternative<machine::StoreOperation>(step) ? kStoreLevel : kBaseLevel;
-}
-
-bool is_in_memory_lock(const auto& any) {
-  const auto flag = [](const auto& it) {
-    if constexpr (requires { it.in_memory; }) return it.in_memory;
-    return false;
-  };
-  return std::visit(flag, any);
-}
-
-FeatureLevel level_of_transaction(const machine::Transaction& transaction) {
-  if (machine::fits_only_without_gaps(transaction)) return kUndoLevel;
-  FeatureLevel level = kBaseLevel;
-  for (const machine::Condition& condition : transaction.conditions)
-    if (std::holds_alternative<machine::StoreCondition>(condition)) level = kStoreLevel;
-  for (const machine::Branch branch : machine::kBranches)
-    for (const machine::Step& step : steps_of(transaction, branch))
-      level = std::max(level, level_of_step(step));
-  return level;
-}
-
 }  // namespace
 
 Claims claims_of(const machine::Request& request) {
@@ -144,13 +106,6 @@ Claims claims_of(const Prepare& prepare) {
   return claims;
 }
 
-Claim claim_for_expiry(std::string_view space, std::string_view key) {
-  if (space == store::kSequenceExpiries || space == store::kStreamSpace) return whole_root(key, true);
-  if (store::is_ranged(space)) return {.root = std::string(space), .key = std::string(key), .writes = true};
-  if (!space.empty()) return {.root = std::string(space), .writes = true};
-  return {.root = std::string(machine::root_of(key)), .key = std::string(key), .writes = true};
-}
-
 GroupId group_of_name(std::string_view name, std::uint64_t groups) {
   return group_of_root(machine::root_of(name), groups);
 }
@@ -175,31 +130,6 @@ std::optional<GroupId> group_of(const machine::Query& query, std::uint64_t group
   if (root && (operation == nullptr || !store::is_ranged(*operation))) return group_of_root(*root, groups);
   const auto named = operation == nullptr ? std::nullopt : ranges::named_group(*operation);
   return named && named->value < groups ? named : std::nullopt;
-}
-
-FeatureLevel required_level(const machine::Request& request) {
-  if (request.key && machine::is_port_key(*request.key)) return kUndoLevel;
-  if (const auto* prepare = request_as<Prepare>(request); prepare != nullptr && prepare->part)
-    return std::max(kStoreLevel, level_of_transaction(*prepare->part));
-  if (const auto* read = request_as<LoggedRead>(request);
-      read != nullptr && required_level(*read->query) == kUndoLevel)
-    return kUndoLevel;
-  if (std::holds_alternative<machine::CommitOperation>(request.operation)) return kStoreLevel;
-  if (is_in_memory_lock(request.operation)) return kIsolationLevel;
-  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
-  return transaction != nullptr ? level_of_transaction(*transaction) : level_of_step(request.operation);
-}
-
-FeatureLevel required_level(const machine::Query& query) {
-  const auto* scan = store::request_as<store::ScanKeysRequest>(query);
-  if (scan != nullptr && scan->ttl_ago_ms) return kUndoLevel;
-  if ((scan != nullptr && (scan->of_session || scan->during_import)) ||
-      store::request_as<store::ValuesQuery>(query) != nullptr)
-    return kCleanupLevel;
-  if (store::as_catalog_scan(query) != nullptr || is_in_memory_lock(query)) return kIsolationLevel;
-  const auto* poll = store::request_as<store::ReadEventsRequest>(query);
-  if (poll != nullptr && poll->ephemeral) return kIsolationLevel;
-  return std::holds_alternative<machine::StoreOperation>(query) ? kStoreLevel : kBaseLevel;
 }
 
 }  // namespace pawl::commit

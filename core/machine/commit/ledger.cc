@@ -27,28 +27,12 @@ bool is_valid_hold(const Hold& hold) {
 
 }  // namespace
 
-void Ledger::enter(FeatureLevel level) {
-  const bool isolates = level >= kIsolationLevel;
-  // Without a row, a restarted replica would not remember the level.
-  if (head_.last_number == 0) head_.is_isolated = isolates;
-  if (!isolates || head_.is_isolated) return;
-  set_head({head_.last_number, true, !queue_.empty()});
-  held_ = written_ = queued_writes_ = queued_reads_ = {};
-  queued_releases_.clear();
-  queued_bytes_ = queued_spans_ = 0;
-  for (const auto& [number, hold] : std::exchange(holds_, {})) index_hold(hold.row);
-  for (const auto& [ticket, queued] : std::exchange(queue_, {})) index_queued(queued.row);
-}
-
 Spans Ledger::footprint_of_expiry(std::string_view space, std::string_view key) const {
-  return is_isolated() ? spans_for_expiry(space, key) : spans_of_claims({claim_for_expiry(space, key)});
+  return is_isolated() ? spans_for_expiry(space, key) : claimed_by_expiry(space, key);
 }
 
 Spans Ledger::waiting_spans(Spans spans) const {
-  if (is_isolated()) return in_waiting_order(std::move(spans));
-  for (Span& span : spans)
-    if (span.kind == Span::Kind::Key) span = {.scope = std::move(span.scope)};
-  return spans;
+  return is_isolated() ? in_waiting_order(std::move(spans)) : claimed_while_waiting(std::move(spans));
 }
 
 std::uint64_t Ledger::writer_of(const Spans& spans, std::uint64_t timestamp) const {
@@ -115,7 +99,7 @@ std::uint64_t Ledger::take_number() {
 bool Ledger::index_hold(const machine::StoreRow& row) {
   const Hold& hold = std::get<Hold>(row.record->value);
   const auto [place, is_new] = holds_.try_emplace(hold.number, Claimant<Hold>{row, footprint(*hold.prepare)});
-  // The spans of a hold from level 2 can overlap where its claims did not: a numbered key is now a prefix.
+  // The spans of a former hold can overlap where its claims did not: a numbered key is now a prefix.
   const bool is_alone = hold.is_isolated != is_isolated() || !held_.overlaps(place->second.spans);
   held_.add(place->second.spans);
   for (const Span& span : place->second.spans)

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/machine/apply_context.h"
 #include "core/machine/commit/spans.h"
 #include "core/machine/store/row_tracker.h"
 
@@ -27,8 +28,10 @@ class Ledger {
   /// A group, and the number of a hold there.
   using HoldKey = std::pair<std::uint64_t, std::uint64_t>;
 
-  /// Before each entry. At feature level 3 the holds and the queue change to its spans, for good.
-  void enter(FeatureLevel level);
+  /// Before each entry; returns the level by which it is applied. The first entry without
+  /// FormerRules::holds_claims changes the holds and the queue to spans, for good.
+  FeatureLevel enter(const machine::ApplyContext& context);
+  /// False only before that entry.
   bool is_isolated() const { return head_.is_isolated; }
   /// What the source touches, by the rules in force.
   template <class Source>
@@ -93,6 +96,9 @@ class Ledger {
   bool index_hold(const machine::StoreRow& row);
   bool index_queued(const machine::StoreRow& row);
   SpanSet& queued_spans_for(const machine::Request& request);
+  // legacy/claim_holds.cc
+  static Spans claimed_by_expiry(std::string_view space, std::string_view key);
+  static Spans claimed_while_waiting(Spans spans);
 
   /// It has a row once a number was taken.
   LedgerHead head_;

@@ -105,13 +105,10 @@ Outcome Participant::admit(const machine::Request& request) {
   if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
       renew != nullptr && ledger_.is_isolated() && !ledger_.is_release_queued(renew->name))
     return run(request);
-  // The owner of a pin goes before the requests that waited for the pin.
-  const std::uint64_t pin_owner = ledger_.is_isolated() ? 0 : pin_owner_of(request);
-  const bool has_priority = pin_owner != 0 && release_all_of({.owner = pin_owner});
+  const bool has_priority = !ledger_.is_isolated() && release_own_pins(request);
   const Spans spans = ledger_.footprint(request);
-  const bool is_behind_others = waits_for_queued_reads(request, context_.rules.level)
-                                    ? ledger_.is_queued(spans)
-                                    : ledger_.is_write_queued(spans);
+  const bool is_behind_others =
+      waits_for_queued_reads(request, context_) ? ledger_.is_queued(spans) : ledger_.is_write_queued(spans);
   bool is_blocked = meets_a_hold(request, spans) || (!has_priority && is_behind_others);
   // Queued writes will get later timestamps. Waiting here would make a transaction wait for its own pins.
   if (is_blocked && is_historical_read(request))
@@ -201,10 +198,9 @@ bool Participant::drain_next() {
     return false;
   }
   const Claimant<QueuedRequest>& waiting = next->second;
-  const bool is_blocked = pass.blocked.overlaps(waiting.spans) ||
-                          meets_a_hold(*waiting->request, waiting.spans) ||
-                          (waits_for_queued_reads(*waiting->request, context_.rules.level) &&
-                           pass.blocked_reads.overlaps(waiting.spans));
+  const bool is_blocked =
+      pass.blocked.overlaps(waiting.spans) || meets_a_hold(*waiting->request, waiting.spans) ||
+      (waits_for_queued_reads(*waiting->request, context_) && pass.blocked_reads.overlaps(waiting.spans));
   const bool is_deferred = !is_blocked && is_limited &&
                            (pass.allowed == 0 || (!has_work_to_spare() && is_costly(*waiting->request)));
   pass.has_backlog = pass.has_backlog || is_deferred;
@@ -282,7 +278,7 @@ Outcome Participant::execute(const Prepare& prepare) {
     hold.prepare = prepare;
     hold.is_isolated = ledger_.is_isolated();
   }
-  if (context_.rules.level >= kUndoLevel) hold.level = context_.rules.level;
+  if (!context_.former().omits_level_of_hold) hold.level = context_.rules.level;
   Vote vote = vote_on(hold);
   if (machine_.keys_->work().is_exhausted()) return std::unexpected(store::too_much_work());
   PAWL_FAULT_POINT("commit.part-is-prepared", prepare.replaces == 0);
@@ -333,7 +329,7 @@ Trial Participant::run_part(const Hold& hold, machine::Branch branch, std::uint6
   machine::StateMachine::PartRun part{.timestamp = timestamp,
                                       .is_trial = timestamp == store::kPendingTimestamp,
                                       .number_floor = hold.number_floor};
-  // At level 2 a trial let the pending timestamp match its own writes, so the Finish must too.
+  // The trial of a former hold let the pending timestamp match its own writes, so the Finish must too.
   if (!hold.is_isolated) part.own_revision = store::kPendingTimestamp;
   Outcome outcome = machine_.run_branch(*hold.prepare->part, branch, as_prepared, &part);
   return {std::move(outcome), part.failed_step};
@@ -383,9 +379,7 @@ bool Participant::apply_part(const Hold& hold, const Finish& finish) {
   const machine::Branch branch = finish.took_else ? machine::Branch::Else : machine::Branch::Then;
   const bool is_applied = run_part(hold, branch, finish.timestamp).outcome->has_value();
   if (hold.is_isolated || !ledger_.is_isolated()) return is_applied;
-  // Level 2 could leave a hold whose every Finish failed. It ends here, even if its writes are lost.
-  if (!is_applied || names_pending_timestamp(*hold.prepare->part))
-    machine_.freed_holds_.push_back({hold.number, is_applied, describe_keys(*hold.prepare)});
+  report_if_stuck(hold, is_applied);
   return true;
 }
 
@@ -422,10 +416,7 @@ Outcome Participant::execute(const ReserveRevisions& reserve) {
 }
 
 Outcome Participant::execute(const Pin& pin) {
-  if (ledger_.is_isolated()) return reply({Done{}});
-  Hold hold = new_hold({.owner = pin.owner, .claims = pin.claims, .part = machine::Transaction{}});
-  hold.expires_ns = (context_.now + milliseconds(pin.duration_ms)).ns;
-  ledger_.add(std::move(hold));
+  if (!ledger_.is_isolated()) hold_pin(pin);
   return reply({Done{}});
 }
 

@@ -83,6 +83,12 @@ class Participant {
   bool apply_part(const Hold& hold, const Finish& finish);
   Trial run_part(const Hold& hold, machine::Branch branch, std::uint64_t timestamp);
 
+  // legacy/claim_holds.cc
+  /// True if there was any.
+  bool release_own_pins(const machine::Request& request);
+  void hold_pin(const Pin& pin);
+  void report_if_stuck(const Hold& hold, bool is_applied);
+
   machine::StateMachine& machine_;
   Ledger& ledger_;
   const machine::ApplyContext& context_;

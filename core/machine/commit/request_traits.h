@@ -5,6 +5,7 @@
 #include <optional>
 #include <variant>
 
+#include "core/machine/apply_context.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/reader.h"
 
@@ -28,23 +29,10 @@ inline bool is_historical_read(const machine::Request& request) {
   return operation != nullptr && store::read_timestamp(*operation) != 0;
 }
 
-/// Only a new hold can starve a queued read. So from feature level 4 on everything else passes it, and a
-/// listing that waits for one transaction does not stop the writes to all names.
-inline bool waits_for_queued_reads(const machine::Request& request, FeatureLevel level) {
-  return level < kCleanupLevel || request_as<Prepare>(request) != nullptr;
-}
-
-inline bool names_pending_timestamp(const machine::Transaction& part) {
-  const auto names_it = [](const auto& request) {
-    if constexpr (requires { request.if_revision; }) return request.if_revision == store::kPendingTimestamp;
-    return false;
-  };
-  for (const machine::Branch branch : machine::kBranches)
-    for (const machine::Step& step : steps_of(part, branch))
-      if (const auto* it = std::get_if<machine::StoreOperation>(&step);
-          it != nullptr && std::visit(names_it, it->step->value))
-        return true;
-  return false;
+/// Only a new hold can starve a queued read. So everything else passes it, and a listing that waits for one
+/// transaction does not stop the writes to all names.
+inline bool waits_for_queued_reads(const machine::Request& request, const machine::ApplyContext& context) {
+  return context.former().waits_for_queued_reads || request_as<Prepare>(request) != nullptr;
 }
 
 }  // namespace pawl::commit

@@ -1,5 +1,5 @@
 #pragma once
-// What a request reads and writes from feature level 3 on. A key can appear in two scopes:
+// What a request reads and writes. A key can appear in two scopes:
 //
 //   the empty scope   the names of the default space, keys and sequences alike. A range needs no other.
 //   a partition key   its keys. All of it stands for what they share: the counter, the locks, a named space.
@@ -27,7 +27,6 @@ Spans key_spans_of(const machine::Condition& condition);
 /// For a request that waits: later requests of its partition keys must stay behind it.
 Spans in_waiting_order(Spans spans);
 
-/// The claims of feature level 2 in the form of spans.
 Spans spans_of_claims(const Claims& claims);
 
 /// Whether the request can visit many more keys than it names.

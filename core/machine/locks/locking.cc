@@ -43,7 +43,7 @@ StateMachine::Standing StateMachine::standing_of(const std::optional<Guard>& gua
   const LockRowKey key{.name = guard->lock, .token = guard->token};
   const bool holds = locks_.is_holder(key);
   const std::uint64_t newest =
-      context.edition == Edition::Current ? counter_of(root_of(guard->lock)) : next_incarnation_ - 1;
+      context.former().has_group_counter ? next_incarnation_ - 1 : counter_of(root_of(guard->lock));
   const bool is_to_come = !holds && (locks_.find(key) != nullptr || guard->token > newest);
   PAWL_SOMETIMES("machine.guard-holds", holds);
   PAWL_SOMETIMES("machine.guard-is-to-come", is_to_come);

@@ -17,7 +17,7 @@ extern const tunable::Limit kRangesMax;
 /// The ranged spaces whose keys the request reads or writes.
 std::set<std::string> spaces_of(const machine::Request& request);
 /// Whether the request writes one key of a ranged space, and needs no other group for an idempotency record
-/// or a guard. From feature level 3 on, it goes straight to the key's owner.
+/// or a guard. It goes straight to the key's owner.
 bool is_direct_write(const machine::Request& request);
 /// Whether a read needs the directory of a ranged space.
 bool is_routed(const machine::Query& query);

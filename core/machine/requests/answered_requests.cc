@@ -33,7 +33,7 @@ Duration margin_of(const ApplyContext& context) {
 /// therefore stay, or every client with a correct clock would be refused until that time.
 WallTime latest_to_forget(const ApplyContext& context) {
   std::int64_t latest = 0;
-  if (context.rules.level < kIsolationLevel ||
+  if (context.former().ignores_voters_clock ||
       __builtin_add_overflow(context.voters_clock().ns, context.retention.key_ahead_max.ns, &latest))
     return {INT64_MAX};
   return {latest};
@@ -146,24 +146,13 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
   return std::nullopt;
 }
 
-std::optional<Outcome> AnsweredRequests::former_answer(const Request& request) const {
-  if (!had_another_key(request) || request.key->starts_with(kPortKeyMark)) return std::nullopt;
-  // A fingerprint reads the whole request, so it is taken only for a key that is on record.
-  const RequestTable::Record* record =
-      requests_.find(request_key(sequence_name(request.operation), *request.key),
-                     number_of_root(counted_name(request.operation)));
-  const bool is_same = record != nullptr &&
-                       is_same_request(record->fingerprint, asked_by(request, Edition::Second).fingerprint);
-  return is_same ? std::optional(requests_.answer_of(*record)) : std::nullopt;
-}
-
 bool AnsweredRequests::remembers(const Request& request) const {
-  return find(asked_by(request, Edition::Current)) != nullptr || former_answer(request);
+  return find(asked_by(request)) != nullptr || former_answer(request);
 }
 
 bool AnsweredRequests::is_settled(const Request& request) const {
   if (!request.key) return false;
-  const Asked asked = asked_by(request, Edition::Current);
+  const Asked asked = asked_by(request);
   const std::optional<WallTime> time = time_of(asked.key);
   return (time && *time <= expired_to(asked.root())) || remembers(request);
 }
@@ -183,10 +172,10 @@ bool AnsweredRequests::has_room(const ApplyContext& context, const Asked& asked)
   }
   const bool is_one_over = is_due(requests_.first_free_form(), context);
   const std::uint64_t room = context.retention.free_form_max;
-  if (context.edition == Edition::First) return free_form_count() < room || is_one_over;
+  if (context.former().counts_records_singly) return free_form_count() < room || is_one_over;
   const std::uint64_t root = root_in(asked.fingerprint);
   const Places& places = requests_.free_form_places();
-  if (context.edition == Edition::Current && places.of(root) < room / kRoots) return true;
+  if (!context.former().scopes_keys_by_name && places.of(root) < room / kRoots) return true;
   return places.all() < room || (places.all() < 2 * room && (is_one_over || has_share_left(root, room)));
 }
 
@@ -201,7 +190,7 @@ bool AnsweredRequests::has_share_left(std::uint64_t root, std::uint64_t room) co
 /// Whether keys from a clock that was ahead may still take the room, and even the oldest of this root is one
 /// that right clients may make or repeat.
 bool AnsweredRequests::is_spared(std::uint64_t root, const ApplyContext& context) const {
-  if (context.edition != Edition::Current || keys_ahead_to_ == WallTime{}) return false;
+  if (context.former().trusts_wall_time || keys_ahead_to_ == WallTime{}) return false;
   const auto is_old = [&](WallTime time) {
     return is_too_far_ahead(context.wall, time, context.retention.key_ahead_max);
   };
@@ -211,7 +200,7 @@ bool AnsweredRequests::is_spared(std::uint64_t root, const ApplyContext& context
 /// For one more key that tells its time, whose answer takes so many places. Where there is less room than
 /// there was, twice as much goes.
 void AnsweredRequests::make_room(const ApplyContext& context, std::uint64_t wanted) {
-  const bool counts = context.edition == Edition::First;
+  const bool counts = context.former().counts_records_singly;
   const std::uint64_t room = context.retention.timed_max;
   if (counts) wanted = 1;
   const auto taken = [&] { return counts ? timed_count() : requests_.timed_places().all(); };
@@ -234,12 +223,12 @@ void AnsweredRequests::remember(const ApplyContext& context, const Asked& asked,
   PAWL_SOMETIMES("machine.refusal-is-remembered", !answer);
   if (tells_time) make_room(context, RequestTable::places_of(answer));
   const std::uint64_t taken =
-      context.edition == Edition::First ? free_form_count() : requests_.free_form_places().all();
+      context.former().counts_records_singly ? free_form_count() : requests_.free_form_places().all();
   if (!tells_time && taken >= context.retention.free_form_max && is_due(requests_.first_free_form(), context))
     forget_first_free_form();
 
-  if (const auto time = time_of(asked.key); time && context.edition == Edition::Current &&
-                                            is_too_far_ahead(*time, context.wall, margin_of(context)))
+  if (const auto time = time_of(asked.key);
+      time && !context.former().trusts_wall_time && is_too_far_ahead(*time, context.wall, margin_of(context)))
     keys_ahead_to_ = std::max(keys_ahead_to_, *time);
 
   const std::uint64_t order = next_order_++;

@@ -52,7 +52,8 @@ class AnsweredRequests {
   /// there is no more room.
   void remember(const ApplyContext& context, const Asked& asked, const Outcome& answer);
 
-  /// The answer that an earlier edition has given to this very request, if it remembered it otherwise.
+  /// The answer that an earlier edition has given to this very request, if it remembered it otherwise
+  /// (legacy/editions.cc).
   std::optional<Outcome> former_answer(const Request& request) const;
   /// Whether something was answered under the key of the request.
   bool remembers(const Request& request) const;

@@ -27,21 +27,16 @@ Asked asked_under(std::string_view root, std::string_view key, std::uint64_t fin
   return asked;
 }
 
-Asked asked_by(const Request& request, Edition edition) {
+Asked asked_by(const Request& request, const legacy::FormerRules& former) {
   const std::string_view name = sequence_name(request.operation);
   const std::string_view counted = counted_name(request.operation);
-  const std::string_view scope = edition == Edition::Current ? root_of(counted) : name;
+  const std::string_view scope = former.scopes_keys_by_name ? name : root_of(counted);
   std::uint64_t asked_for = fingerprint(request);
   if (scope != name) asked_for = Hasher{}.add(asked_for).add(name).finish().low;
-  const std::uint64_t root = edition == Edition::First ? kUnknownRoot : number_of_root(counted);
+  const std::uint64_t root = former.counts_records_singly ? kUnknownRoot : number_of_root(counted);
   Asked asked{request_key(scope, *request.key), with_root(asked_for, root)};
   if (store::is_ranged(scope)) asked.regrouped_key = request_key(record_root(request), *request.key);
   return asked;
-}
-
-bool had_another_key(const Request& request) {
-  const std::string_view name = sequence_name(request.operation);
-  return name.empty() || !is_root(name);
 }
 
 Outcome shortened(const Outcome& answer, std::uint64_t revision) {

@@ -30,11 +30,9 @@ struct Asked {
 std::string record_root(const Request& request);
 
 /// The request has a key.
-Asked asked_by(const Request& request, Edition edition);
+Asked asked_by(const Request& request, const legacy::FormerRules& former = {});
 /// For a request that a coordinator runs. `root` is its record_root().
 Asked asked_under(std::string_view root, std::string_view key, std::uint64_t fingerprint);
-/// Whether earlier editions remembered it under another key.
-bool had_another_key(const Request& request);
 
 /// What a repetition is told instead of an answer that is too long. `revision`: of its root, behind it.
 Outcome shortened(const Outcome& answer, std::uint64_t revision);

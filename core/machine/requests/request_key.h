@@ -29,7 +29,7 @@ struct TimedKey {
   bool is_from_port() const { return (high >> 12U & 0xfU) == 8; }
 };
 
-/// From feature level 5 on, a port that retries a write by itself puts this before a UUIDv7. Such a key is
+/// A port that retries a write by itself puts this before a UUIDv7. Such a key is
 /// remembered only for a short time. No other valid key has a control character.
 inline constexpr char kPortKeyMark = '\x01';
 bool is_port_key(std::string_view text);

@@ -67,7 +67,7 @@ Outcome refuse_times() {
 
 /// A sequence that has just begun; before roots counted its revisions began at 0.
 std::uint64_t first_revision(std::uint64_t incarnation, const ApplyContext& context) {
-  return context.edition == Edition::Current ? incarnation : 0;
+  return context.former().has_group_counter ? 0 : incarnation;
 }
 
 }  // namespace
@@ -133,7 +133,7 @@ Outcome StateMachine::change(const SequenceReserve& reserve, Applying& applying)
   const auto allocation = allocate(sequence.parameters, before, reserve.count);
   if (!allocation && may_be_suspended(sequence, allocation.error())) return refuse_suspended();
   if (!allocation) return refuse_shortage(allocation.error(), reserve.count);
-  const bool is_counted = is_new && applying.context.edition == Edition::Current;
+  const bool is_counted = is_new && !applying.context.former().has_group_counter;
   const auto revision =
       is_counted ? sequence.revision : take_number({What::Advance, reserve.name, place}, applying);
   if (!revision) return refuse_to_count_on();
@@ -192,7 +192,7 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   next.revision = first_revision(*incarnation, applying.context);
   const std::uint64_t previous = std::exchange(next.incarnation, *incarnation);
   sequences_.replace(place, next);
-  if (applying.context.rules.level >= kCleanupLevel && keys_->has_space(store::kSequenceExpiries))
+  if (!applying.context.former().leaves_stale_expiries && keys_->has_space(store::kSequenceExpiries))
     if (const auto* expiry = store::Reader{*keys_, sequences_, {}}.expiry_of(alter.name, previous)) {
       PAWL_SOMETIMES("machine.altered-sequence-keeps-its-time-to-live");
       keys_->put(store::kSequenceExpiries, {.key = alter.name,

@@ -44,19 +44,20 @@ std::vector<std::pair<std::string, std::string>> next_orphans(store::KeyTable& k
 
 store::Writer StateMachine::writer(Applying& applying) {
   const ApplyContext& context = applying.context;
+  const legacy::FormerRules former = context.former();
   if (applying.timestamp == 0) applying.timestamp = keys_->next_timestamp(context.wall);
   // A part is tried before its timestamp is known, so a result must not depend on naming that timestamp.
-  const bool can_name_timestamp = context.rules.level < kIsolationLevel || keys_->is_ephemeral();
+  const bool can_name_timestamp = former.can_name_own_timestamp || keys_->is_ephemeral();
   const bool measures_deletions =
-      context.rules.level >= kUndoLevel && !applying.has_voted && !keys_->is_ephemeral();
+      !former.ignores_history_limit && !applying.has_voted && !keys_->is_ephemeral();
   return {*keys_,
-          {*keys_, sequences_, context.now, UINT64_MAX, context.rules.level < kIsolationLevel},
+          {*keys_, sequences_, context.now, UINT64_MAX, former.ignores_other_kind},
           locks_,
           context.voters_clock(),
           applying.timestamp,
           applying.last_number,
           can_name_timestamp ? applying.timestamp : applying.own_revision,
-          context.rules.level,
+          former,
           applying.number_floor.value_or(keys_->number_floor()),
           applying.numbers != nullptr,
           measures_deletions ? std::optional(context.retention.history_bytes) : std::nullopt};
@@ -160,8 +161,7 @@ bool StateMachine::has_timers() const {
 }
 
 std::optional<ClusterTime> StateMachine::next_expiry() const {
-  if (keys_->is_compacting() || (rules_.level >= kCleanupLevel && stale_expiries_.has_backlog()))
-    return ClusterTime{};
+  if (keys_->is_compacting() || stale_expiries_.has_backlog()) return ClusterTime{};
   std::optional<ClusterTime> next = locks_.next_end(applied_time_, held_locks(*ledger_));
   for (const auto other :
        {keys_->lifetimes().next_expiry(applied_time_, held_keys(*ledger_)), ledger_->next_deadline()})

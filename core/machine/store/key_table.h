@@ -1,7 +1,7 @@
 #pragma once
 // All spaces of one group, and the group's hybrid clock. The table assigns revisions, rolls transactions
 // back, compacts history and tracks its rows. Reader and Writer give the operations their meaning. A table
-// that was never used has no rows, so it leaves the digests of feature level 1 unchanged.
+// that was never used has no rows, so it leaves the digests of data without keys unchanged.
 
 #include <cstdint>
 #include <map>

@@ -18,7 +18,7 @@ struct Reader {
   ClusterTime now;
   /// A prepared transaction may still write at this revision of the default space, so events stop before it.
   std::uint64_t frontier = UINT64_MAX;
-  /// Below feature level 3, a step of a transaction reads a sequence as a missing key.
+  /// As FormerRules::ignores_other_kind: a step of a transaction reads a sequence as a missing key.
   bool overlooks_sequences = false;
   /// Never within an entry, because the replicas keep different recent histories.
   bool uses_recent_history = false;

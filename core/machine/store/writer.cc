@@ -106,9 +106,10 @@ class KeyUpdate {
  private:
   /// None if the current version keeps its whole value.
   std::optional<Patch> patch_for(std::size_t offset, std::size_t size) const {
-    if (current_ == nullptr || !current_->large_value() || writer_.level < kCleanupLevel) return std::nullopt;
+    if (current_ == nullptr || !current_->large_value() || writer_.former.copies_extended_values)
+      return std::nullopt;
     const std::size_t replaced = std::min(size, current_->size() - std::min(offset, current_->size()));
-    if (replaced != 0 && writer_.level < kUndoLevel) return std::nullopt;
+    if (replaced != 0 && writer_.former.copies_overwritten_values) return std::nullopt;
     if (!writer_.keys.space(space_).may_borrow(*current_, replaced)) return std::nullopt;
     if (replaced == 0) return Patch{};
     return Patch{static_cast<std::uint32_t>(offset), Bytes(current_->view().substr(offset, replaced))};

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/base/feature_level.h"
+#include "core/machine/legacy/former_rules.h"
 #include "core/machine/request_batch.h"
 #include "core/machine/store/reader.h"
 
@@ -23,7 +23,7 @@ struct Writer {
   /// Where revisions are timestamps: the `if_revision` that matches a key which this request has written.
   std::optional<std::uint64_t> own_revision{};
   /// Of the entry.
-  FeatureLevel level = kBaseLevel;
+  machine::legacy::FormerRules former{};
   /// As KeyTable::number_floor(), when the request was tried.
   std::uint64_t number_floor = 0;
   /// A transaction is rolled back if it exceeds its budget of work, so a step may stop halfway.

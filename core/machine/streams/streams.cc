@@ -41,10 +41,11 @@ void put_numbers(Writer& writer, std::string key, std::initializer_list<std::uin
       {.key = std::move(key), .value = Bytes(encode_numbers(numbers)), .timestamp = writer.timestamp});
 }
 
-/// Whether further work would only be rolled back. Earlier feature levels did it all the same, and the work
+/// Whether further work would only be rolled back. Former entries must do it all the same, because the work
 /// of an entry decides which of its requests have to wait.
 bool is_doomed(const Writer& writer) {
-  return writer.is_in_transaction && writer.level >= kCleanupLevel && writer.keys.work().is_exhausted();
+  return writer.is_in_transaction && !writer.former.finishes_doomed_steps &&
+         writer.keys.work().is_exhausted();
 }
 
 void erase_stream_keys(Writer& writer, const std::vector<const Version*>& versions) {

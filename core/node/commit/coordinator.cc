@@ -28,7 +28,7 @@ bool Coordinator::is_historical(const Ask& content) {
   return operation != nullptr && store::read_timestamp(*operation) != 0;
 }
 
-void Coordinator::begin(FromClient input, const Options& options, FeatureLevel level) {
+void Coordinator::begin(FromClient input, const Options& options) {
   const machine::RequestLimits limits = limits_outside_log(input.content, options.request_limits);
   auto valid = std::visit([&](const auto& it) { return machine::validate(it, limits); }, input.content);
   if (const auto* write = std::get_if<machine::Request>(&input.content); valid && write != nullptr)
@@ -43,7 +43,7 @@ void Coordinator::begin(FromClient input, const Options& options, FeatureLevel l
   const Caller caller{.who = input.client,
                       .deadline = input.deadline,
                       .owner = next_id(),
-                      .settings = {.level = level, .checks_conditions_first = checks_left_ > 0}};
+                      .settings = {.checks_conditions_first = checks_left_ > 0}};
   if (query != nullptr && !needs_holds(*query))
     return start(caller, work_for(*query, options.groups), options);
   machine::Request request = query != nullptr

@@ -33,7 +33,7 @@ class Coordinator {
   static bool is_historical(const Ask& content);
 
   /// A transaction or an operation that could be a step of one, a backup's barrier, or a read of the store.
-  void begin(FromClient input, const Options& options, FeatureLevel level);
+  void begin(FromClient input, const Options& options);
   void on_reply(ClientReply reply, const Options& options, Instant now);
 
   /// After each step of a group.

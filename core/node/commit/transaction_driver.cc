@@ -70,7 +70,7 @@ TransactionDriver::TransactionDriver(const commit::RangeTransfer& transfer, cons
       record_bytes_max_(0) {}
 
 void TransactionDriver::start(TaskOutput& out) {
-  if (settings_.level >= kIsolationLevel && ranges::is_direct_write(request_)) {
+  if (ranges::is_direct_write(request_)) {
     PAWL_CHECK(plan_.parts().size() == 1);
     phase_ = Phase::Direct;
     out.requests.emplace_back(plan_.parts().begin()->first, request_);
@@ -259,7 +259,7 @@ void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOu
   if (request_.key) {
     message.request_key = request_.key;
     message.root = machine::record_root(request_);
-    message.fingerprint = machine::asked_by(request_, machine::Edition::Current).fingerprint;
+    message.fingerprint = machine::asked_by(request_).fingerprint;
     if (may_record) message.record = machine::outcome_to_record(request_, outcome);
     if (message.record && machine::RequestTable::bytes_of(*message.record) > record_bytes_max_)
       message.record = machine::shortened(outcome, machine::key_revision_in(outcome).value_or(revision));

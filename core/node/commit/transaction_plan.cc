@@ -87,8 +87,8 @@ TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups,
     transaction_.conditions.clear();
     transaction_.steps.clear();
   }
-  may_be_refused_ = settings.level >= kIsolationLevel && settings.else_branch == ElseBranch::Unknown &&
-                    !request.guard && !transaction_.conditions.empty() &&
+  may_be_refused_ = settings.else_branch == ElseBranch::Unknown && !request.guard &&
+                    !transaction_.conditions.empty() &&
                     std::ranges::all_of(steps_of(transaction_, machine::Branch::Else), is_simple_read);
   if (request.guard)
     for_each_part(request.guard->lock, [&](Part& part) { part.prepare.guard = request.guard; });
@@ -139,7 +139,7 @@ void TransactionPlan::add_step(machine::Branch branch, std::size_t position, con
   if (set->sequential) add_step(branch, position, store::operation({store::numbering_half(*set)}));
   if (name_in(step).empty() && !settings_.reserves_all_groups) return;
   commit::Claim claim{.root = std::string(machine::root_of(name_in(step))), .writes = true};
-  if (settings_.level >= kIsolationLevel && set->space.empty()) claim.prefix = set->key;
+  if (set->space.empty()) claim.prefix = set->key;
   for_each_part(name_in(step), [&](Part& part) { part.prepare.claims.push_back(claim); });
 }
 
@@ -147,8 +147,7 @@ bool TransactionPlan::can_probe() const {
   const auto is_plain = [](const auto& it) {
     return !it.second.prepare.guard && !it.second.prepare.transfer && it.second.prepare.claims.empty();
   };
-  return settings_.level >= kIsolationLevel && std::ranges::all_of(parts_, is_plain) &&
-         std::ranges::all_of(transaction_.steps, is_simple_read) &&
+  return std::ranges::all_of(parts_, is_plain) && std::ranges::all_of(transaction_.steps, is_simple_read) &&
          std::ranges::all_of(steps_of(transaction_, machine::Branch::Else), is_simple_read);
 }
 

@@ -34,7 +34,6 @@ class TransactionPlan {
   };
 
   struct Settings {
-    FeatureLevel level = kStoreLevel;
     /// A key whose group depends on its number reserves its prefix in every group. Otherwise its group joins
     /// once the number is known, and may then be busy.
     bool reserves_all_groups = false;

@@ -14,7 +14,6 @@
 #include "core/machine/commit/footprint.h"
 #include "core/machine/ranges/routing.h"
 #include "core/node/group/proposer.h"
-#include "core/node/level_too_low.h"
 
 namespace pawl::node {
 
@@ -27,12 +26,6 @@ const tunable::Limit kHeldMax({"limit.requests-held-for-an-election", 10'000, 1,
 
 void Admission::receive(FromClient& input, StepContext& ctx) {
   const Waiter waiter{.client = input.client};
-  // Checked before forwarding, because the leader may run an older version.
-  if (ctx.level < kSupportedLevel) {
-    const FeatureLevel level =
-        std::visit([](const auto& it) { return commit::required_level(it); }, input.content);
-    if (ctx.level < level) return ctx.respond(waiter, std::unexpected(level_too_low(level)));
-  }
   const auto* request = std::get_if<machine::Request>(&input.content);
   if (const auto* operation =
           request != nullptr ? std::get_if<machine::StoreOperation>(&request->operation)

@@ -89,8 +89,7 @@ bool AppliedState::is_checkpoint_due(Instant now, const Options& options, bool i
 }
 
 RowsWrite AppliedState::take_checkpoint() {
-  return {machine_.take_row_changes(), index_, time_, std::exchange(unwritten_bytes_, 0),
-          machine_.ledger().is_isolated()};
+  return {machine_.take_row_changes(), index_, time_, std::exchange(unwritten_bytes_, 0)};
 }
 
 }  // namespace pawl::node

@@ -48,7 +48,7 @@ struct Shared {
   /// Null: the group never rests.
   const Liveness* liveness = nullptr;
   /// The highest that any group has logged. Every member supports it.
-  FeatureLevel level = kBaseLevel;
+  FeatureLevel level = kOldestLevel;
   /// The members' clocks as the node knows them. A quiescent group hears none. Null: the group's own count.
   const Calendar* clocks = nullptr;
   DiskAllowance disk_allowance{};

@@ -34,7 +34,7 @@ bool can_answer(const Arrival& arrival, const StepContext& ctx) {
   const auto& request = std::get<machine::Request>(arrival.content);
   const bool may_read = std::holds_alternative<machine::Transaction>(request.operation) ||
                         commit::request_as<commit::Probe>(request) != nullptr;
-  return may_read && is_unlogged(arrival, ctx) && !store::is_ephemeral(request) &&
+  return may_read && is_unlogged(arrival) && !store::is_ephemeral(request) &&
          machine::validate(request, limits_outside_log(arrival.content, limits)).has_value();
 }
 

@@ -44,7 +44,7 @@ std::vector<Origin> origins_of(const std::vector<Waiter>& waiters) {
 }
 
 bool has_new_free_form_key(const machine::Request& request, const machine::StateMachine& state) {
-  return request.key && !machine::time_of(machine::asked_by(request, machine::Edition::Current).key) &&
+  return request.key && !machine::time_of(machine::asked_by(request).key) &&
          !state.answered().remembers(request);
 }
 
@@ -59,7 +59,7 @@ std::optional<machine::Outcome> early_refusal(const machine::Request& request, c
   auto refusal = commit::refuse_if_doomed(state, *transaction);
   if (refusal && request.key &&
       state.answered().recognise(context_of(ctx.state.index(), ctx.time.begin_command(ctx)),
-                                 machine::asked_by(request, machine::Edition::Current)))
+                                 machine::asked_by(request)))
     return std::nullopt;
   PAWL_SOMETIMES("commit.doomed-write-is-refused-without-an-entry", refusal.has_value());
   return refusal;
@@ -122,7 +122,7 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
                "the Raft log index has reached its maximum: no more writes are possible");
     return;
   }
-  const bool needs_no_entry = is_unlogged(arrival, ctx);
+  const bool needs_no_entry = is_unlogged(arrival);
   const machine::RequestLimits& limits = ctx.options.request_limits;
   if (auto valid = needs_no_entry ? machine::validate(request, limits_outside_log(arrival.content, limits))
                                   : machine::validate(request, limits);

@@ -100,12 +100,12 @@ void send_through_log(WaitingQuery query, StepContext& ctx) {
 }  // namespace
 
 /// In a pipeline, the log keeps a read in order with the writes. So does it for a backup's barrier.
-bool is_unlogged(const Arrival& arrival, const StepContext& ctx) {
+bool is_unlogged(const Arrival& arrival) {
   const auto& request = std::get<machine::Request>(arrival.content);
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
   if (transaction == nullptr) return commit::is_unlogged_read(request);
-  return arrival.connection == kNoPipeline && ctx.level >= kIsolationLevel && !request.guard &&
-         commit::only_reads(request) && !commit::is_barrier(*transaction);
+  return arrival.connection == kNoPipeline && !request.guard && commit::only_reads(request) &&
+         !commit::is_barrier(*transaction);
 }
 
 WaitingQuery query_for(const Waiter& waiter, machine::Request request) {
@@ -247,9 +247,7 @@ void QueryResponder::relay(const ForwardedOut::Unanswered& request, ForwardedOut
           {Waiter{.client = request.client}, *query, std::move(response.outcome), response.as_of}, ctx);
     }
   }
-  // An older leader does not number its reads. Its responses then count in the order in which they arrive.
-  const bool is_unnumbered = query != nullptr && response.read_number == 0;
-  const ReadStamp stamp{request.term, is_unnumbered ? ++last_read_number_ : response.read_number};
+  const ReadStamp stamp{request.term, response.read_number};
   ctx.respond(Waiter{.client = request.client, .stamp = stamp}, std::move(response.outcome));
 }
 

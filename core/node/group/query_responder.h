@@ -14,7 +14,7 @@
 namespace pawl::node {
 
 /// Whether the arrival, a valid machine::Request, only reads and needs no entry.
-bool is_unlogged(const Arrival& arrival, const StepContext& ctx);
+bool is_unlogged(const Arrival& arrival);
 /// Of such a request.
 WaitingQuery query_for(const Waiter& waiter, machine::Request request);
 

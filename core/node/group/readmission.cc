@@ -41,7 +41,8 @@ void readmit_guests(StepContext& ctx) {
     // Whether a node belongs here at all is for people to say (member_order.h): one that they removed stays
     // away.
     if (std::ranges::all_of(ctx.raft.members().members(), is_other)) continue;
-    raft::Configuration target{.voters = {}, .outgoing = {}, .learners = {}};
+    raft::Configuration target{
+        .voters = {}, .outgoing = {}, .learners = {}, .level = ctx.raft.members().level};
     std::ranges::copy_if(ctx.raft.members().voters, std::back_inserter(target.voters), is_other);
     std::ranges::copy_if(ctx.raft.members().learners, std::back_inserter(target.learners), is_other);
     target.learners.push_back(guest);

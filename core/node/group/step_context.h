@@ -79,7 +79,7 @@ struct StepContext {
 
   std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
   /// Whether every member understands a ReadRound.
-  bool has_read_rounds() const { return read_mail != nullptr && level >= kCleanupLevel; }
+  bool has_read_rounds() const { return read_mail != nullptr; }
   /// With one group, its own messages are as good.
   bool shares_confirmations() const { return has_read_rounds() && options.groups > 1; }
   /// On the leader.

@@ -27,13 +27,13 @@ Command Timekeeper::begin_command(const StepContext& ctx) const {
   const Calendar::Shown last{.wall = ctx.state.machine().calendar(), .ago = time - ctx.state.time()};
   const Calendar& clocks = ctx.node_clocks != nullptr ? *ctx.node_clocks : calendar_;
   const Calendar::Reading shown = clocks.read(now, ctx.raft.members().voters, last);
-  Command command{.now = time,
-                  .wall = shown.wall,
-                  .retention = ctx.options.retention,
-                  .is_one_clock = shown.is_one_clock,
-                  .outage = outage(ctx)};
-  if (ctx.level >= kIsolationLevel)
-    command.rules = {ctx.level, std::min(ctx.options.forward_timeout, kLeaseMax), ctx.options.visits_max};
+  Command command{
+      .now = time,
+      .wall = shown.wall,
+      .retention = ctx.options.retention,
+      .is_one_clock = shown.is_one_clock,
+      .rules = {ctx.level, std::min(ctx.options.forward_timeout, kLeaseMax), ctx.options.visits_max},
+      .outage = outage(ctx)};
   const std::int64_t wall = hybrid_time_of(command);
   command.logical =
       static_cast<std::uint64_t>(clock::HybridClock(newest_hybrid_time(ctx.raft)).tick(wall) - wall);
@@ -42,7 +42,6 @@ Command Timekeeper::begin_command(const StepContext& ctx) const {
 }
 
 Duration Timekeeper::outage(const StepContext& ctx) const {
-  if (ctx.level < kIsolationLevel) return {};
   const Stamp newest = newest_stamp(ctx);
   const Duration gap = std::max(read(ctx.now.monotonic) - newest.time, Duration{});
   if (newest.entry.term != ctx.raft.term()) return gap;

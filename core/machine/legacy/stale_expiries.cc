@@ -1,6 +1,5 @@
-#include "core/machine/sequences/stale_expiries.h"
+#include "core/machine/legacy/stale_expiries.h"
 
-#include "core/base/feature_level.h"
 #include "core/base/marks.h"
 #include "core/machine/sequences/sequence_table.h"
 #include "core/machine/store/key_table.h"
@@ -30,7 +29,7 @@ void StaleExpiries::settle(const SequenceTable& sequences, store::KeyTable& keys
                            const ApplyContext& context) {
   for (const std::string& name : noted_) {
     const bool is_stale = has_stale_expiry(name, sequences, keys);
-    if (is_stale && context.rules.level < kCleanupLevel) {
+    if (is_stale && context.former().leaves_stale_expiries) {
       backlog_.insert(name);
       continue;
     }
@@ -51,7 +50,7 @@ void StaleExpiries::restored(const std::string& name, const SequenceTable& seque
 
 void StaleExpiries::erase_backlog(std::uint64_t count_max, const SequenceTable& sequences,
                                   store::KeyTable& keys, const ApplyContext& context) {
-  if (context.rules.level < kCleanupLevel) return;
+  if (context.former().leaves_stale_expiries) return;
   for (std::uint64_t count = 0; count < count_max && has_backlog();) {
     const auto first = backlog_.extract(backlog_.begin());
     if (!has_stale_expiry(first.value(), sequences, keys)) continue;
