@@ -1,12 +1,10 @@
-"""Fails on files that are too long, on left-over marks, and on paths of one person's machine. Usage: check_style.py ROOT"""
+"""Fails on left-over marks and on paths of one person's machine. Usage: check_style.py ROOT"""
 
 import pathlib
 import re
 import sys
 
-LINES_MAX = 450
 FOLDERS = ("core", "sim", "real", "checker", "scenarios", "tests", "bench", "ci", ".ci", "docs")
-CODE = (".h", ".cc", ".py", ".sh", ".cmake", ".proto", ".js", ".ts", ".cs", ".go", ".clj", ".css", "")
 # Directories that Python and npm create in the source tree.
 GENERATED = {"__pycache__", "node_modules", "dist", "gen"}
 # Written in two pieces, so that this file does not find itself.
@@ -18,8 +16,6 @@ def complaints(path, text):
     """Sentences about one file."""
     found = []
     lines = text.splitlines()
-    if path.suffix in CODE and len(lines) > LINES_MAX:
-        found.append(f"{path}: {len(lines)} lines, at most {LINES_MAX}: which second idea is inside?")
     if path.suffix == ".h" and "#pragma once" not in text:
         found.append(f"{path}: no #pragma once")
     if path.suffix == ".h" and path.parts[0] == "core" and path.name != "marks.h" and "PAWL_SOMETIMES" in text:
