@@ -1,4 +1,4 @@
-"""The command line of bench/report and its aliases. The parameters of a section are its options."""
+"""The command line of bench/report. The parameters of a section are its options."""
 
 import argparse
 import dataclasses
@@ -7,17 +7,18 @@ import math
 import os
 import pathlib
 import shutil
-import sys
 import textwrap
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import Any
 
 from cluster import nodes
-from report_aliases import Selection, add_alias_options, apply_alias_options, named_sections, note
 from report_attacks import OTHER_ADDRESS, PORT_OF
 from report_loads import ROOT
 from report_pauses import SCENARIOS
-from report_sections import ALIASES, OPTIONAL_SECTIONS, PAGE_SECTIONS, SECTIONS
+from report_sections import PAGE_SECTIONS, SECTIONS
+
+# The arguments for each section, in the order of measurement.
+Selection = dict[str, dict[str, Any]]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -69,9 +70,6 @@ SECTION_OPTIONS: dict[str, dict[str, Any]] = {
     "attacks": dict(choices=PORT_OF, nargs="+", metavar="ATTACK", help=", ".join(PORT_OF)),
     "rest": dict(type=at_least(0, float), help="seconds from the last attack to the measurement of memory"),
 }
-# Further names that one alias has for an option.
-SYNONYMS = {("etcd", "rounds"): ["--turns"], ("restart", "rounds"): ["--kills"], ("leases", "keys"): ["--leases"],
-            ("partitions", "scenarios"): ["--stories"], ("attack", "source"): ["--from"]}
 
 
 def flag_of(name: str) -> str:
@@ -86,43 +84,33 @@ def describe(name: str) -> str:
     return f"{'  '.join([name, *flags])}\n{textwrap.indent(summary, '    ')}"
 
 
-def make_parser(alias: str | None, offered: Sequence[str], description: str) -> argparse.ArgumentParser:
+def make_parser(description: str) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
-        prog=f"bench/{alias or 'report'}", allow_abbrev=False, formatter_class=argparse.RawDescriptionHelpFormatter,
-        description="Runs these sections of bench/report." if alias else description,
-        epilog="\n".join(map(describe, offered)))
-    parser.add_argument("sections", nargs="*", metavar="SECTION", help=", ".join(offered))
+        prog="bench/report", allow_abbrev=False, formatter_class=argparse.RawDescriptionHelpFormatter,
+        description=description, epilog="\n".join(map(describe, SECTIONS)))
+    parser.add_argument("sections", nargs="*", metavar="SECTION", help=", ".join(SECTIONS))
     parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release/bin", help="directory of programs")
     for name, details in SECTION_OPTIONS.items():
-        if any(name in SECTIONS[it].defaults() for it in offered):
-            parser.add_argument(flag_of(name), *SYNONYMS.get((alias or "", name), []), **details)
+        parser.add_argument(flag_of(name), **details)
     parser.add_argument("--old", type=programs_in, metavar="DIRECTORY",
                         help="an earlier release's pawld and pawl, or its built tree: section incr compares with it; "
                         "without that section, each runs again with it")
     parser.add_argument("--peers", type=pathlib.Path, nargs="+", default=[], metavar="DIRECTORY",
                         help="where to look for redis-server and etcd before PATH")
     parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write all results to this file")
-    parser.set_defaults(write=False)
-    if alias:
-        add_alias_options(parser, alias, at_least(1))
-    else:
-        parser.add_argument("--write", action="store_true", help="also update the page and its chart")
+    parser.add_argument("--write", action="store_true", help="also update the page and its chart")
     return parser
 
 
-def select(parser: argparse.ArgumentParser, options: argparse.Namespace, alias: str | None) -> Selection:
-    sections: Selection = {it: {} for it in named_sections(options) or (ALIASES[alias] if alias else PAGE_SECTIONS)}
+def select(parser: argparse.ArgumentParser, options: argparse.Namespace) -> Selection:
+    sections: Selection = {it: {} for it in options.sections or PAGE_SECTIONS}
     for option in SECTION_OPTIONS:
-        if (value := getattr(options, option, None)) is None:
+        if (value := getattr(options, option)) is None:
             continue
         if not (users := [it for it in sections if option in SECTIONS[it].defaults()]):
-            # Release 0.2.0 accepted these with any section.
-            if not alias and option not in ("seconds", "keys"):
-                parser.error(f"{flag_of(option)} is not an option of the selected sections: {', '.join(sections)}")
-            note(f"{flag_of(option)} has no effect on the selected sections: {', '.join(sections)}")
+            parser.error(f"{flag_of(option)} is not an option of the selected sections: {', '.join(sections)}")
         for name in users:
             sections[name][option] = value
-    apply_alias_options(options, sections)
     if options.old and "incr" in sections:
         sections["incr"]["old"] = options.old
     return sections
@@ -143,20 +131,16 @@ def find_programs(parser: argparse.ArgumentParser, options: argparse.Namespace, 
 
 
 def parse_options(description: str) -> Options:
-    """An alias passes `--alias NAME` first."""
-    words = sys.argv[1:]
-    alias = words[1] if len(words) > 1 and words[0] == "--alias" and words[1] in ALIASES else None
-    offered = [*ALIASES[alias], *OPTIONAL_SECTIONS.get(alias, ())] if alias else list(SECTIONS)
-    parser = make_parser(alias, offered, description)
-    options, unknown = parser.parse_known_intermixed_args(words[2:] if alias else words)
+    parser = make_parser(description)
+    options, unknown = parser.parse_known_intermixed_args()
     if unknown:
         parser.error(f"{unknown[0]} is not supported; the usage above lists the options")
-    if not set(options.sections) <= set(offered):
-        parser.error(f"the sections are {', '.join(offered)}")
+    if not set(options.sections) <= set(SECTIONS):
+        parser.error(f"the sections are {', '.join(SECTIONS)}")
     if options.write and options.sections:
         parser.error(f"--write measures {', '.join(PAGE_SECTIONS)}, and takes no section")
     if options.json and (options.json.is_dir() or not os.access(options.json.parent, os.W_OK)):
         parser.error(f"--json: cannot write {options.json}")
-    sections = select(parser, options, alias)
+    sections = select(parser, options)
     find_programs(parser, options, sections)
     return Options(options.bin, sections, options.write, options.json, None if "incr" in sections else options.old)

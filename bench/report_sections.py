@@ -1,4 +1,4 @@
-"""The sections of bench/report, and the aliases that select them."""
+"""The sections of bench/report."""
 
 import dataclasses
 import functools
@@ -114,15 +114,3 @@ SECTIONS = {
     "pipelines": Section(report_service.pipelines, peer="`INCR` only"),
     "attack": Section(report_attacks.attack, REDIS_TOOLS),
 }
-
-# Without arguments, an alias runs all of its sections.
-ALIASES = {
-    "compare": ("redis-one", "redis", "put"),
-    "etcd": (*ETCD_WORKLOADS, "pause"),
-    "store": ("ephemeral", "keys", "watch", "transfers", "sequential", "streams", "set", "memory", "backup", "incr"),
-    "groups": ("idle", "balance", "share", "speed", "apart"),
-    "restart": ("operations", "sequences"),
-    **{it: (it,) for it in ("attack", "cache", "failover", "leases", "locks", "overload", "partitions", "pipelines")},
-}
-# An alias runs these only when they are named.
-OPTIONAL_SECTIONS = {"failover": ("busy",), "restart": ("records", "rows")}

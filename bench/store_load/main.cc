@@ -21,7 +21,7 @@ int main(int argc, char** argv) try {
   std::string system;
   bool ephemeral = false;
   std::vector<std::string> endpoints;
-  CLI::App app("The gRPC load program of bench/store, whose --help describes the workloads.");
+  CLI::App app("The gRPC load program of bench/report, whose --help describes the workloads.");
   app.add_option("system", system)->required()->check(CLI::IsMember({"etcd", "pawl-unary", "pawl-exchange"}));
   app.add_option("workload", workload.name)
       ->required()
