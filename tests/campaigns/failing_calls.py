@@ -5,7 +5,7 @@
 A node alone, so that nobody makes up for what it loses, goes through each phase undisturbed: that lists its calls,
 RocksDB's among them (tests/real/failing_calls.cc). Then once more for each call and fault. It must go on, or end with an
 exit code of the disk's and say why; and the next start must serve, with every number that was acknowledged. A story whose
-fault never struck has failed. What a power cut takes from the cache is ci/power-cut's matter. One more phase is that of a
+fault never struck has failed. What a power cut takes from the cache is tests/campaigns/power_cut.py's matter. One more phase is that of a
 member that puts its damaged folder aside.
 
 Exit: 0 all held, 1 something did not, 64 wrong usage.

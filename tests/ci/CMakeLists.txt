@@ -50,26 +50,26 @@ if(PAWL_REAL AND PAWL_BENCH)
   set_tests_properties(ci_tampered_test PROPERTIES LABELS ci TIMEOUT 300)
 
   # Alone, because it measures how long nobody is served.
-  add_test(NAME kill_leader COMMAND ${CMAKE_SOURCE_DIR}/ci/kill-leader --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME kill_leader COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/kill_leader.py --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(kill_leader PROPERTIES LABELS real TIMEOUT 300 RUN_SERIAL TRUE)
 
   add_test(NAME kill_leader_sqlite
-           COMMAND ${CMAKE_SOURCE_DIR}/ci/kill-leader --storage sqlite --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
-  add_test(NAME power_cut_sqlite COMMAND ${CMAKE_SOURCE_DIR}/ci/power-cut --storage sqlite --cuts 6 --all 4
+           COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/kill_leader.py --storage sqlite --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME power_cut_sqlite COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/power_cut.py --storage sqlite --cuts 6 --all 4
                                          --value-bytes 16000 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(kill_leader_sqlite power_cut_sqlite
                        PROPERTIES LABELS "real;campaign" TIMEOUT 600 RUN_SERIAL TRUE SKIP_RETURN_CODE 77)
 
   # Some of their stories, always the same ones; all of them are campaigns by hand.
-  add_test(NAME identity COMMAND ${CMAKE_SOURCE_DIR}/ci/identity --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
-  add_test(NAME failing_calls COMMAND ${CMAKE_SOURCE_DIR}/ci/failing-calls --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
-  add_test(NAME hung_disks COMMAND ${CMAKE_SOURCE_DIR}/ci/slow-disks --only "hung for 7" --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME identity COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/identity.py --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME failing_calls COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/failing_calls.py --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME hung_disks COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/slow_disks.py --only "hung for 7" --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(identity failing_calls hung_disks PROPERTIES LABELS "real;campaign" TIMEOUT 600 RUN_SERIAL TRUE)
 
-  add_test(NAME late_holders COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 4 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME late_holders COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/late_holders.py --rounds 4 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(late_holders PROPERTIES LABELS real TIMEOUT 300)
   # It would see a late holder that gets something.
-  add_test(NAME late_holders_bites COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 2 --unguarded --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME late_holders_bites COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/late_holders.py --rounds 2 --unguarded --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(late_holders_bites PROPERTIES LABELS real TIMEOUT 300 PASS_REGULAR_EXPRESSION "after a later holder")
 endif()
 

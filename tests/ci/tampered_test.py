@@ -1,6 +1,6 @@
 """The kill campaign fails, and says where to look, when a history is not what the cluster did.
 
-Goal: a number that was handed out twice cannot pass the whole of ci/kill-leader. Method: a real campaign of one round;
+Goal: a number that was handed out twice cannot pass the whole of tests/campaigns/kill_leader.py. Method: a real campaign of one round;
 beside the real programs stands a pawl-load that runs the real one and then adds a repeated number to what it wrote.
 Usage: tampered_test.py BIN ROOT
 """
@@ -37,7 +37,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="pawl-tampered-") as temporary:
         folder = pathlib.Path(temporary)
         done = subprocess.run(
-            [ROOT / "ci/kill-leader", "--rounds", "1", "--clients", "4", "--bin", programs(folder / "bin"), "--folder", folder / "cluster"],
+            [ROOT / "tests/campaigns/kill_leader.py", "--rounds", "1", "--clients", "4", "--bin", programs(folder / "bin"), "--folder", folder / "cluster"],
             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300,
         )
         wanted = ["numbers: BROKEN", "repeated: 1..1 handed out again"]

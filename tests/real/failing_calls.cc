@@ -1,10 +1,11 @@
-// Loaded into pawld before the C library (LD_PRELOAD) by ci/failing-calls. It writes down every call that
-// changes the data folder, pawl's own and RocksDB's, and lets one of them fail.
+// Loaded into pawld before the C library (LD_PRELOAD) by tests/campaigns/failing_calls.py. It writes down
+// every call that changes the data folder, pawl's own and RocksDB's, and lets one of them fail.
 //
 //   PAWL_CALLS_FOLDER  the data folder
 //   PAWL_CALLS_LIST    the file that gets a line for each call, as `fsync /rows/#.sst`; `!` before the failed
 //   one PAWL_CALLS_FAULT   `HOW N CALL`: the Nth such line fails; HOW is kill, eio, enospc or short
-//   PAWL_CALLS_DELAY   a file that says how many milliseconds a write of the log takes (ci/slow-disks)
+//   PAWL_CALLS_DELAY   a file that says how many milliseconds a write of the log takes
+//   (tests/campaigns/slow_disks.py)
 
 #include <dlfcn.h>
 #include <fcntl.h>

@@ -38,7 +38,7 @@ class Membership : public ::testing::Test {
     flags.insert(flags.end(), more.begin(), more.end());
     nodes_[id] = std::make_unique<PawldProcess>(flags, log_path(id));
   }
-  /// The stories count the entries of one log; groups_test.cc and ci/identity have several.
+  /// The stories count the entries of one log; groups_test.cc and tests/campaigns/identity.py have several.
   void start_with(int id, const Ids& ids) { start(id, {"--members", members(ids), "--groups", "1"}); }
   void start_alone(int id) { start(id, {"--alone", "--peer", "127.0.0.1:" + std::to_string(peer_port(id))}); }
   void kill(int id) {

@@ -1,5 +1,6 @@
-// Loaded into pawld before the C library (LD_PRELOAD) by ci/poison: its calendar is off, by as much as a file
-// says at that moment. libfaketime cannot do it: it allocates when it is asked the time, and jemalloc asks.
+// Loaded into pawld before the C library (LD_PRELOAD) by tests/campaigns/poison.py: its calendar is off, by
+// as much as a file says at that moment. libfaketime cannot do it: it allocates when it is asked the time,
+// and jemalloc asks.
 //
 //   PAWL_CLOCK_AHEAD  the file: seconds, as the eight bytes of a signed number
 

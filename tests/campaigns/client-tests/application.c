@@ -1,4 +1,4 @@
-// An application with hiredis that takes numbers until its standard input ends; ci/clients reads what it says.
+// An application with hiredis that takes numbers until its standard input ends; tests/campaigns/redis_clients.py reads what it says.
 //   application hiredis plain SEQUENCE HOST:PORT,...
 // hiredis knows one server and does not connect again by itself: the application calls redisReconnect.
 #include <hiredis/hiredis.h>

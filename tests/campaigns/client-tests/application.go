@@ -1,4 +1,4 @@
-// An application in Go that takes numbers until its standard input ends; ci/clients reads what it says. It is built together
+// An application in Go that takes numbers until its standard input ends; tests/campaigns/redis_clients.py reads what it says. It is built together
 // with the file of one library, which has `connect`.
 //
 //	application LIBRARY plain|cluster|sentinel SEQUENCE HOST:PORT,...

@@ -1,4 +1,4 @@
-// An application with ioredis, node-redis or valkey-glide that takes numbers until its standard input ends; ci/clients reads what it says.
+// An application with ioredis, node-redis or valkey-glide that takes numbers until its standard input ends; tests/campaigns/redis_clients.py reads what it says.
 //   node application.js LIBRARY plain|cluster|sentinel SEQUENCE HOST:PORT,...
 'use strict';
 
@@ -8,7 +8,7 @@ const nodes = addresses.split(',').map((address) => {
   return { host, port: Number(port) };
 });
 const now = () => performance.timeOrigin + performance.now();
-// With ci/clients --mended: the options that take away the library's own pauses.
+// With tests/campaigns/redis_clients.py --mended: the options that take away the library's own pauses.
 const mended = (options) => (process.env.MENDED ? options : {});
 
 // What each library needs for the three things an application does here; all else is as it comes.

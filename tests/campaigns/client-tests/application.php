@@ -1,5 +1,5 @@
 <?php
-// An application with phpredis that takes numbers until its standard input ends; ci/clients reads what it says.
+// An application with phpredis that takes numbers until its standard input ends; tests/campaigns/redis_clients.py reads what it says.
 //   php application.php phpredis plain|cluster|sentinel SEQUENCE HOST:PORT,...
 // phpredis leaves it to the application to look again where the master is: web pages connect anew each time.
 [, , $mode, $sequence, $addresses] = $argv;

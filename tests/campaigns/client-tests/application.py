@@ -1,4 +1,4 @@
-"""An application with redis-py that takes numbers until its standard input ends; ci/clients reads what it says.
+"""An application with redis-py that takes numbers until its standard input ends; tests/campaigns/redis_clients.py reads what it says.
 
 python3 application.py redis-py plain|cluster|sentinel SEQUENCE HOST:PORT,...
 """

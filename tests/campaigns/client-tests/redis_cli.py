@@ -1,4 +1,4 @@
-"""An application that types into `redis-cli -c` until its standard input ends; ci/clients reads what it says.
+"""An application that types into `redis-cli -c` until its standard input ends; tests/campaigns/redis_clients.py reads what it says.
 
 python3 redis_cli.py redis-cli cluster SEQUENCE HOST:PORT,...
 

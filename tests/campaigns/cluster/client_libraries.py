@@ -1,4 +1,4 @@
-"""The Redis client libraries that ci/clients tries: where each comes from, and how its application is started."""
+"""The Redis client libraries that tests/campaigns/redis_clients.py tries: where each comes from, and how its application is started."""
 
 import dataclasses
 import os
