@@ -33,7 +33,7 @@ pawl_cold_library(pawl_real_config pawl_real_proto)
 pawl_library(pawl_real_files disk/durable_file.cc LIBS pawl_base fmt::fmt)
 pawl_library(pawl_real_disk disk/disk_writer.cc disk/row_snapshot.cc disk/folder.cc disk/folder_marks.cc
              disk/unfinished_recovery.cc
-             disk/log_store.cc disk/room.cc disk/table_pace.cc disk/newest_sequences.cc disk/pending_rows.cc disk/group_batch.cc disk/older_rows.cc disk/row_reading.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
+             disk/log_store.cc disk/room.cc disk/table_pace.cc disk/newest_sequences.cc disk/pending_rows.cc disk/group_batch.cc disk/row_reading.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
              disk/journal_end.cc disk/manifest_seal.cc disk/segment_files.cc disk/store.cc disk/store_options.cc disk/table_check.cc disk/value_lookup.cc disk/value_reader.cc disk/volume_monitor.cc
              disk/backend/backend.cc disk/backend/memory_backend.cc disk/backend/rocksdb_backend.cc
              disk/backend/sqlite_backend.cc disk/backend/sqlite_connection.cc disk/backend/sqlite_pages.cc

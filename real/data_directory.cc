@@ -89,9 +89,6 @@ std::expected<std::vector<node::Boot>, Failure> DataDirectory::load(ProgressRepo
 }
 
 std::expected<node::Options, Failure> DataDirectory::prepare(const std::vector<node::Boot>& boots) {
-  if (folder_->has_older_rows())
-    log_.info("upgrading the checkpoint format: this may take a while path={}", config_.data);
-  if (auto current = store_->make_current(*folder_); !current) return std::unexpected(current.error());
   node::Options options = node_options(cluster_->membership(), config_.numbers);
   if (!folder_->is_in_memory()) {
     log_.write(LogLevel::Info,

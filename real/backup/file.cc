@@ -84,7 +84,7 @@ Checked Contents::add(const v1::BackupPart& part, std::uint64_t bytes) {
   if (stages_.empty()) {
     header_ = part.header();
     const bool is_name = header_.cluster_name().find_first_not_of("0123456789abcdef") == std::string::npos;
-    if (header_.groups() == 0 || header_.groups() > kGroupsMax || header_.feature_level() < kStoreLevel ||
+    if (header_.groups() == 0 || header_.groups() > kGroupsMax || header_.feature_level() == kNoLevel ||
         !is_name)
       return std::unexpected("invalid header");
     stages_.resize(header_.groups());

@@ -41,12 +41,8 @@ bool Transfer::read_status() {
     self->signal(self->has_response_);
   });
   if (!await(has_response_, kNodeTimeout, "the node's status")) return false;
-  if (status_.level >= kStoreLevel) return true;
-  if (!status_.lineage.waiting.empty() || status_.lineage.directory_level >= kStoreLevel)
-    return refuse(ErrorCode::NotLeader, "this node is still bootstrapping, joining or finalizing an upgrade");
-  return refuse(ErrorCode::Unsupported,
-                "online backup needs feature level 2: run `pawl upgrade finalize`, or copy a stopped node's "
-                "data directory");
+  if (status_.lineage.waiting.empty()) return true;
+  return refuse(ErrorCode::NotLeader, "this node is still bootstrapping or joining");
 }
 
 bool Transfer::start_capture(RowSnapshot& snapshot) {
@@ -74,7 +70,7 @@ bool Transfer::send_header() {
   header.set_cluster_id(status_.cluster.value);
   header.set_cluster_name(status_.lineage.cluster);
   header.set_groups(status_.groups.size());
-  header.set_feature_level(status_.level);
+  header.set_feature_level(status_.lineage.directory_level);
   header.set_time(read_wall().ns / seconds(1).ns);
   return flush();
 }

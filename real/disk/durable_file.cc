@@ -61,4 +61,13 @@ std::expected<void, Failure> write_durably(const std::string& folder, const std:
   return sync_folder(folder, kExitCannotCreate);
 }
 
+std::expected<void, Failure> act_as_owner_of(const std::string& path) {
+  struct stat directory{};
+  if (::getuid() != 0 || ::seteuid(0) != 0 || ::stat(path.c_str(), &directory) != 0) return {};
+  if (::setegid(directory.st_uid == 0 ? ::getgid() : directory.st_gid) == 0 &&
+      ::seteuid(directory.st_uid) == 0)
+    return {};
+  return std::unexpected(cannot("act as the owner of", path));
+}
+
 }  // namespace pawl::real

@@ -24,4 +24,8 @@ std::expected<void, Failure> sync_parents(const std::string& path);
 std::expected<void, Failure> write_durably(const std::string& folder, const std::string& path,
                                            const std::string& text);
 
+/// If root runs this process, the files that it creates from now on get the owner of the directory, so that
+/// the node can read them. Changing the owner afterwards would make the directory look like a copy.
+std::expected<void, Failure> act_as_owner_of(const std::string& path);
+
 }  // namespace pawl::real

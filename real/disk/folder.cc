@@ -24,13 +24,11 @@
 namespace pawl::real {
 namespace {
 
-/// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. 5: roots count.
-/// 6: logs may be hollow. 7: a sequence's name is in its key alone. A start brings older folders there.
-constexpr std::uint64_t kFormat = 7;
-/// Each feature level above the base has its own format, which only finalizing an upgrade writes.
-constexpr std::uint64_t format_of_level(FeatureLevel level) { return kFormat + level - kBaseLevel; }
+/// The first format with a journal that a release wrote. It has feature level 1, and each further level has
+/// the next format.
+constexpr std::uint64_t kFirstJournalFormat = 7;
+constexpr std::uint64_t format_of_level(FeatureLevel level) { return kFirstJournalFormat + level - 1; }
 constexpr std::uint64_t kNewestFormat = format_of_level(kSupportedLevel);
-constexpr std::uint64_t kOldestFormat = 2;
 /// Added to the stored format of a SQLite directory, so that releases without SQLite ask for a newer pawld.
 constexpr std::uint64_t kSqliteFormatOffset = 1000;
 constexpr std::string_view kSqliteLine = "storage sqlite\n";
@@ -39,7 +37,7 @@ constexpr std::size_t kTextBytesMax = 16U << 20U;
 
 enum class State : std::uint8_t { New, Ready };
 
-std::string identity_text(Identity identity, State state, std::uint64_t format = kFormat) {
+std::string identity_text(Identity identity, State state, std::uint64_t format) {
   const bool is_sqlite = identity.storage == StorageKind::Sqlite;
   if (is_sqlite) format += kSqliteFormatOffset;
   std::string text =
@@ -64,7 +62,8 @@ struct Found {
   Identity identity;
   /// Whether its first start was finished.
   State state = State::New;
-  std::uint64_t format = kFormat;
+  /// kNoLevel for format 1.
+  FeatureLevel level = kNoLevel;
 };
 
 std::expected<Found, Failure> read_identity(const std::string& path, std::string_view text,
@@ -83,26 +82,36 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
                                                           "up to {}; use a newer pawld; nothing was changed",
                                                           path, *format, kNewestFormat)});
   }
-  if (*format < kOldestFormat && layout == Folder::Layout::Current) {
-    return std::unexpected(Failure{
-        kExitData, fmt::format("{} has format {}, but this pawld requires format {} or later; stop all nodes "
-                               "and convert their data directories with `pawld migrate`, which keeps all "
-                               "data (see `pawld migrate --help`); nothing was changed",
-                               path, *format, kOldestFormat)});
-  }
-  if (*format >= kOldestFormat && layout == Folder::Layout::Format1) {
+  if (*format == 1 && layout == Folder::Layout::Current) {
     return std::unexpected(
         Failure{kExitData,
-                fmt::format("{} has format {} and needs no migration; start pawld on it; nothing was changed",
-                            path, *format)});
+                fmt::format("{} has format 1; stop all nodes and convert their data directories with `pawld "
+                            "migrate --into NEW-DIR`, which keeps all data (see `pawld migrate --help`); "
+                            "nothing was changed",
+                            path)});
+  }
+  if (*format != 1 && *format < kFirstJournalFormat) {
+    return std::unexpected(Failure{
+        kExitData, fmt::format("{} has format {}, which no release wrote; start pawld 0.4.0 on it once to "
+                               "convert it; nothing was changed",
+                               path, *format)});
+  }
+  if (*format != 1 && layout == Folder::Layout::Format1) {
+    const std::string_view advice =
+        *format < format_of_level(kOldestLevel)
+            ? ", which is migrated in place: run `pawld migrate DIR` without options"
+            : " and needs no migration; start pawld on it";
+    return std::unexpected(
+        Failure{kExitData, fmt::format("{} has format {}{}; nothing was changed", path, *format, advice)});
   }
   const auto cluster = field(text, "cluster");
   const auto node = field(text, "node");
   if (cluster && node) {
     const Identity found{ClusterId{*cluster}, NodeId{*node},
                          is_sqlite ? StorageKind::Sqlite : StorageKind::RocksDb};
+    const auto level = *format == 1 ? kNoLevel : static_cast<FeatureLevel>(*format - format_of_level(0));
     for (const State state : {State::Ready, State::New})
-      if (text == identity_text(found, state, *format)) return Found{found, state, *format};
+      if (text == identity_text(found, state, *format)) return Found{found, state, level};
   }
   return std::unexpected(Failure{
       kExitData,
@@ -120,6 +129,16 @@ Failure belongs_to_another(const std::string& path, Identity found, Identity wan
           fmt::format("{} belongs to node {} of cluster {}; this is node {} of cluster {}; use this node's "
                       "own data directory or an empty one; nothing was changed",
                       path, found.node.value, found.cluster.value, wanted.node.value, wanted.cluster.value)};
+}
+
+Failure needs_migration(const std::string& path, FeatureLevel level) {
+  return {
+      kExitData,
+      fmt::format("{0} has format {1} (feature level {2}), but this pawld starts only on format {3} or "
+                  "later; either run pawld 0.4.0 on all nodes and then `pawl upgrade finalize`, which needs "
+                  "no downtime, or stop all nodes and run `pawld migrate {0}` on each; both keep all data; "
+                  "nothing was changed",
+                  path, format_of_level(level), level, format_of_level(kOldestLevel))};
 }
 
 /// Whether the folder holds nothing but what an interrupted first start leaves behind.
@@ -178,7 +197,6 @@ std::expected<Folder, Failure> Folder::in_memory(const std::string& path, Identi
   }
   Folder folder({}, identity, -1);
   folder.is_new_ = true;
-  folder.format_ = kFormat;
   return folder;
 }
 
@@ -200,27 +218,29 @@ std::expected<Folder, Failure> Folder::open(const std::string& path, Identity id
                                        path)});
   }
   State state = State::New;
-  std::uint64_t format = kFormat;
+  FeatureLevel level = kOldestLevel;
   if (*found) {
     const auto known = read_identity(identity_path, **found);
     if (!known) return std::unexpected(known.error());
     if (known->identity != identity)
       return std::unexpected(belongs_to_another(identity_path, known->identity, identity));
     state = known->state;
-    format = known->format;
+    if (state == State::Ready) level = known->level;
+    if (level < kOldestLevel) return std::unexpected(needs_migration(path, level));
   }
 
   auto lock = lock_folder(path, O_RDWR | O_CREAT);
   if (!lock) return std::unexpected(lock.error());
   Folder folder(path, identity, *lock);
-  folder.format_ = format;
+  folder.level_ = level;
   if (state == State::Ready) return folder;
 
   folder.is_new_ = true;
-  folder.format_ = kFormat;
   ::chmod(path.c_str(), 0700);
   if (auto synced = sync_parents(path); !synced) return std::unexpected(synced.error());
-  if (auto written = write_durably(path, identity_path, identity_text(identity, State::New)); !written) {
+  if (auto written =
+          write_durably(path, identity_path, identity_text(identity, State::New, format_of_level(level)));
+      !written) {
     return std::unexpected(written.error());
   }
   // What an interrupted first start left of log and rows was never used.
@@ -255,7 +275,7 @@ std::expected<Folder, Failure> Folder::look(const std::string& path, Layout layo
   if (!lock) return std::unexpected(lock.error());
   Folder folder(path, known->identity, *lock);
   folder.is_new_ = known->state == State::New;
-  folder.format_ = known->format;
+  folder.level_ = known->level;
   return folder;
 }
 
@@ -264,7 +284,7 @@ Folder::Folder(Folder&& other) noexcept
       identity_(other.identity_),
       lock_(std::exchange(other.lock_, -1)),
       is_new_(other.is_new_),
-      format_(other.format_) {}
+      level_(other.level_) {}
 
 Folder::~Folder() {
   if (lock_ >= 0) ::close(lock_);
@@ -285,29 +305,18 @@ std::expected<void, Failure> Folder::write(const std::string& name, const std::s
   return write_durably(path_, path_of(name), text);
 }
 
-std::expected<void, Failure> Folder::make_current() {
-  if (format_ >= kFormat) return {};
-  auto written = write("identity", identity_text(identity_, State::Ready));
-  if (written) format_ = kFormat;
-  return written;
-}
-
 bool Folder::is_its_identity(std::string_view text) const {
   // Another thread may be raising the level.
-  for (std::uint64_t format = kFormat; format <= kNewestFormat; ++format)
+  for (std::uint64_t format = format_of_level(kOldestLevel); format <= kNewestFormat; ++format)
     if (text == identity_text(identity_, State::Ready, format)) return true;
   return false;
-}
-
-FeatureLevel Folder::level() const {
-  return kBaseLevel + static_cast<FeatureLevel>(std::max(format_, kFormat) - kFormat);
 }
 
 std::expected<void, Failure> Folder::raise_level(FeatureLevel to) {
   if (to <= level()) return {};
   auto written =
       write("identity", identity_text(identity_, is_new_ ? State::New : State::Ready, format_of_level(to)));
-  if (written) format_ = format_of_level(to);
+  if (written) level_ = to;
   return written;
 }
 

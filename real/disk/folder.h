@@ -50,8 +50,8 @@ class Folder {
   /// Format 1 has other files than all later formats (real/offline/format1).
   enum class Layout : std::uint8_t { Current, Format1 };
 
-  /// The folder of a node that does not run, whoever's it is. Nothing in it is changed. Errors: as with
-  /// open().
+  /// The folder of a node that does not run, whoever's it is. Nothing in it is changed. It may also have a
+  /// format that open() refuses until it is migrated. Errors: as with open().
   static std::expected<Folder, Failure> look(const std::string& path, Layout layout = Layout::Current);
 
   Folder(Folder&& other) noexcept;
@@ -76,12 +76,9 @@ class Folder {
   /// Only those of which nobody was told anything. Error: kExitCannotCreate.
   std::expected<void, Failure> remove_log_and_rows() const;
 
-  /// Whether make_current is to be followed by writing all rows anew.
-  bool has_older_rows() const { return format_ < kFormatOfRows; }
-  /// What is written from now on may be of the newest format: older programs are refused.
-  std::expected<void, Failure> make_current();
   /// The feature level that a binary must support to open the directory. It is stored as the format number.
-  FeatureLevel level() const;
+  /// Below kOldestLevel only after look().
+  FeatureLevel level() const { return level_; }
   std::expected<void, Failure> raise_level(FeatureLevel to);
 
   /// Log and rows stand, durably: from now on a folder without them is damaged and not new.
@@ -90,9 +87,6 @@ class Folder {
   bool is_its_identity(std::string_view text) const;
 
  private:
-  /// Since when rows lie as they do now.
-  static constexpr std::uint64_t kFormatOfRows = 4;
-
   static std::expected<Folder, Failure> in_memory(const std::string& path, Identity identity);
 
   Folder(std::string path, Identity identity, int lock)
@@ -102,7 +96,7 @@ class Folder {
   Identity identity_;
   int lock_ = -1;
   bool is_new_ = false;
-  std::uint64_t format_ = kFormatOfRows;
+  FeatureLevel level_ = kOldestLevel;
 };
 
 }  // namespace pawl::real

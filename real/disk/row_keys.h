@@ -25,9 +25,9 @@ inline constexpr char kSecondRange = 's';
 inline std::string in_group(GroupId group, std::string_view key) {
   return std::string{0, 0, static_cast<char>(group.value >> 8U), static_cast<char>(group.value)}.append(key);
 }
-/// The group and the rest. Up to format 3 of the folder there was one group, and no key said so.
+/// The group and the rest, which is empty if the key is too short.
 inline std::pair<GroupId, std::string_view> split_key(std::string_view key) {
-  if (key.size() < kGroupBytes || key.front() != 0) return {kFirstGroup, key};
+  if (key.size() < kGroupBytes) return {kFirstGroup, {}};
   GroupId group;
   for (const char byte : key.substr(0, kGroupBytes))
     group.value = group.value << 8U | static_cast<unsigned char>(byte);

@@ -137,10 +137,9 @@ std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& s
   return found->front().mark;
 }
 
-/// Before its rows: an earlier version has put it behind some of them.
+/// It decides how the rows are split between the two threads.
 std::expected<wire::AppliedMark, Failure> RowStore::read_first_mark() const {
-  auto bytes = backend_->get(in_group(kFirstGroup, kMark));
-  if (bytes && !*bytes) bytes = backend_->get(kMark);
+  const auto bytes = backend_->get(in_group(kFirstGroup, kMark));
   if (!bytes) return std::unexpected(damaged(bytes.error()));
   if (!*bytes) return wire::AppliedMark{};
   const auto mark = wire::decode_applied(**bytes);

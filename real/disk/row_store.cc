@@ -84,7 +84,6 @@ void RowStore::add(const node::RowsWrite& rows, GroupId group) {
   Pending& pending = place->second;
   if (is_new && names_before_.contains(group)) pending.rows.expect(names_before_.at(group), lent_);
   pending.rows.add(rows.changes, lent_);
-  pending.may_pack = rows.may_pack;
   pending.mark = {
       .index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range(group)};
   drop_idle_readings();
@@ -119,7 +118,7 @@ std::expected<void, Failure> RowStore::put(PendingRows& rows, const std::string&
 std::expected<RowStore::BlockUpdates, Failure> RowStore::put_versions(GroupId group, Pending& pending,
                                                                       Backend::Batch& batch) {
   GroupBatch rows(*backend_, batch, prefix_of(group, is_second_range(group)));
-  wire::BlockWriter writer(blocks_[group], rows, pending.may_pack);
+  wire::BlockWriter writer(blocks_[group], rows);
   for (const auto& [space, changes] : pending.rows.versions()) {
     const auto written = writer.write(changes);
     if (!rows.status()) return std::unexpected(damaged(rows.status().error()));

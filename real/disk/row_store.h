@@ -55,10 +55,6 @@ class RowStore {
   /// Rows of so many groups will be written; read_all() says so, too.
   void expect_groups(std::uint64_t groups) { group_count_ = groups; }
 
-  /// Brings what earlier versions wrote into the form that this one writes; after read(), before all else.
-  /// Errors as with write().
-  std::expected<void, Failure> make_current();
-
   RowStore(RowStore&&) = default;
   /// Flushes, as far as it can: a start after an orderly end has less of the log to apply again.
   ~RowStore();
@@ -103,7 +99,6 @@ class RowStore {
   struct Pending {
     PendingRows rows;
     wire::AppliedMark mark{};
-    bool may_pack = false;
   };
   using BlockUpdates = std::vector<wire::BlockDirectory::Update>;
   bool is_second_range(GroupId group) const { return in_second_range_.contains(group); }
@@ -112,9 +107,6 @@ class RowStore {
   std::string middle_of_rows(const wire::AppliedMark& mark) const;
   std::expected<void, Failure> read_rows(std::string_view begin, std::string_view end,
                                          std::span<StoredRows> groups) const;
-  // older_rows.cc
-  std::expected<void, Failure> give_groups_and_slots();
-  std::expected<void, Failure> give_pages();
   /// Adds to `batch` what the rows come to, which lie in the range with that prefix.
   std::expected<void, Failure> put(PendingRows& rows, const std::string& prefix, Backend::Batch& batch) const;
   std::expected<BlockUpdates, Failure> put_versions(GroupId group, Pending& pending, Backend::Batch& batch);

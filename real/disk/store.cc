@@ -29,20 +29,6 @@ std::expected<LogStore, Failure> make_log(const Folder& folder) {
   return log;
 }
 
-/// The old rows stay until all new ones stand, whose keys are longer. Asked while there still is a way back.
-std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const RowStore& rows) {
-  std::error_code error;
-  std::uint64_t bytes = 16U << 20U;
-  for (const Backend::Table& table : rows.backend().tables())
-    if (const auto size = std::filesystem::file_size(table.path, error); !error) bytes += 3 * size;
-  const std::uint64_t room = std::filesystem::space(folder.path(), error).available;
-  if (error || room >= bytes) return {};
-  return std::unexpected(Failure{
-      kExitDisk, fmt::format("{} has an older format; upgrading its checkpoint needs {} MiB, but only {} MiB "
-                             "are free; free disk space and restart, or keep using the previous version",
-                             folder.path(), (bytes >> 20U) + 1, room >> 20U)});
-}
-
 std::expected<void, Failure> load_if_cold(machine::Row& row, const Store::LoadValue& load) {
   auto* stored = std::get_if<machine::StoreRow>(&row);
   if (stored == nullptr || !stored->version || !stored->version->is_cold()) return {};
@@ -104,17 +90,6 @@ std::expected<std::vector<node::Boot>, Failure> Store::boot(std::uint64_t groups
   if (unfinished.empty()) return boots;
   if (auto written = log_.write(unfinished); !written) return std::unexpected(written.error());
   return boots;
-}
-
-std::expected<void, Failure> Store::make_current(Folder& folder) {
-  if (folder.has_older_rows()) {
-    if (auto room = check_room_for_new_rows(folder, rows_); !room) return room;
-  }
-  if (auto marked = folder.make_current(); !marked) return marked;
-  auto given = rows_.make_current();
-  if (!given && given.error().lacks_room)
-    given.error().what += "; free disk space and restart to resume the upgrade; no data was lost";
-  return given;
 }
 
 std::expected<std::vector<node::Boot>, Failure> Store::look(const Folder& folder, std::uint64_t groups) {

@@ -32,10 +32,6 @@ class Store {
     rows_.expect_groups(groups);
   }
 
-  /// Brings what an earlier version wrote into the form that this one writes; after boot(). Errors as with
-  /// open().
-  std::expected<void, Failure> make_current(Folder& folder);
-
   /// What boot() gives of a folder whose node does not run, without changing a byte of it.
   static std::expected<std::vector<node::Boot>, Failure> look(const Folder& folder, std::uint64_t groups);
 

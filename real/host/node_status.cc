@@ -61,7 +61,7 @@ void add_groups(const node::Node& node, NodeStatus& status) {
                              .wanted_nodes = node.placement().nodes_of(id),
                              .is_elsewhere = own.is_hollow,
                              .is_catching_up = is_catching_up(group.raft()),
-                             .level = group.raft().settled_members().members.level,
+                             .level = std::max(group.raft().settled_members().members.level, kOldestLevel),
                              .default_keys = group.machine().keys().space("").key_count(),
                              .expiring_keys = own.store.expiring_keys});
     status.keys_expired_to = std::max(status.keys_expired_to, group.machine().answered().keys_expired_to());

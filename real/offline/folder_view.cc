@@ -20,7 +20,7 @@ std::unexpected<Failure> no_data(std::string what) {
 }
 
 raft::Configuration first_members(const birth::Record& record) {
-  raft::Configuration founders;
+  raft::Configuration founders{.voters = {}, .outgoing = {}, .level = kNoLevel};
   for (const birth::Incarnation& each : record.members) founders.voters.push_back(each.node);
   return founders;
 }

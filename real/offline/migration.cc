@@ -26,11 +26,14 @@ namespace pawl::real {
 namespace {
 
 constexpr std::string_view kHowToMigrate =
-    "usage: pawld migrate --into NEW-DIR (--alone | --members ID=HOST:PORT,...) DIR..., where each DIR is a "
-    "format 1 data directory of the stopped cluster and --members is as its nodes were started; creates "
-    "NEW-DIR/node-ID for each member";
+    "usage: pawld migrate DIR..., where each DIR is a stopped node's data directory of format 7 to 10, which "
+    "is converted in place; for format 1: pawld migrate --into NEW-DIR (--alone | --members "
+    "ID=HOST:PORT,...) DIR..., where --members is as the nodes were started; creates NEW-DIR/node-ID for "
+    "each "
+    "member";
 
 struct Migration {
+  /// Empty for a migration in place.
   std::string into;
   std::vector<std::string> from;
   /// Empty for --alone. Format 1 does not store the members.
@@ -52,7 +55,7 @@ std::expected<Migration, Failure> read_migration(std::span<const char* const> wo
     const std::string_view word = words[i];
     if (word == "--help" || word == "-h") return std::unexpected(Failure{0, std::string(kHowToMigrate)});
     if (word == "--into" || word == "--members") {
-      if (++i == words.size()) return wrong(fmt::format("{} requires a value", word));
+      if (++i == words.size() || *words[i] == '\0') return wrong(fmt::format("{} requires a value", word));
       (word == "--into" ? migration.into : lists.emplace_back()) = words[i];
     } else if (word == "--alone") {
       is_alone = true;
@@ -65,8 +68,9 @@ std::expected<Migration, Failure> read_migration(std::span<const char* const> wo
   const auto members = parse_members(lists);
   if (!members) return wrong(members.error());
   migration.members = *members;
-  if (migration.into.empty()) return wrong("--into is required");
   if (migration.from.empty()) return wrong("no data directory given to migrate");
+  if (migration.into.empty() && !is_alone && members->empty()) return migration;
+  if (migration.into.empty()) return wrong("--alone and --members are for format 1, and require --into");
   if (is_alone != members->empty()) return wrong("give either --alone or --members");
   if (is_alone && migration.from.size() > 1) return wrong("--alone takes one data directory");
   return migration;
@@ -177,6 +181,47 @@ std::expected<void, Failure> publish_directories(const std::filesystem::path& ta
   return done;
 }
 
+/// They stay locked for as long as the result exists.
+std::expected<std::vector<Folder>, Failure> lock_sources(const std::vector<std::string>& paths,
+                                                         Folder::Layout layout) {
+  std::vector<Folder> sources;
+  for (const std::string& path : paths) {
+    std::error_code error;
+    if (std::ranges::any_of(
+            sources, [&](const Folder& it) { return std::filesystem::equivalent(it.path(), path, error); }))
+      return refuse_migration(kExitData, path + " is given twice");
+    auto source = Folder::look(path, layout);
+    if (!source) return std::unexpected(source.error());
+    if (source->is_new())
+      return refuse_migration(kExitData, path + " holds no data: its node never completed its first start");
+    sources.push_back(*std::move(source));
+  }
+  return sources;
+}
+
+std::expected<std::string, Failure> migrate_in_place(const std::vector<std::string>& paths) {
+  auto directories = lock_sources(paths, Folder::Layout::Current);
+  if (!directories) return std::unexpected(directories.error());
+  std::string report;
+  for (Folder& directory : *directories) {
+    const FeatureLevel before = directory.level();
+    auto done = act_as_owner_of(directory.path());
+    if (done) done = directory.raise_level(kOldestLevel);
+    // An interrupted run may have renamed the file without a sync.
+    if (done) done = sync_folder(directory.path(), kExitCannotCreate);
+    if (!done) {
+      done.error().what += "; no data was lost: remove the cause, and run this command again";
+      return std::unexpected(done.error());
+    }
+    report += before < kOldestLevel ? fmt::format("{}: migrated from feature level {} to {}\n",
+                                                  directory.path(), before, kOldestLevel)
+                                    : fmt::format("{}: has feature level {} and needs no migration\n",
+                                                  directory.path(), before);
+  }
+  return report +
+         "Once every node's data directory is migrated, start the nodes with their previous command lines.";
+}
+
 template <class Kind>
 std::uint64_t count_rows(const Store::State& state) {
   return static_cast<std::uint64_t>(std::ranges::count_if(
@@ -188,21 +233,12 @@ std::uint64_t count_rows(const Store::State& state) {
 std::expected<std::string, Failure> migrate(std::span<const char* const> words, ProgressReporter& progress) {
   auto migration = read_migration(words);
   if (!migration) return std::unexpected(migration.error());
+  if (migration->into.empty()) return migrate_in_place(migration->from);
   const auto target = migration_target(migration->into);
   if (!target) return std::unexpected(target.error());
-  // They stay locked until the end.
-  std::vector<Folder> sources;
-  for (const std::string& path : migration->from) {
-    std::error_code error;
-    if (std::ranges::any_of(
-            sources, [&](const Folder& it) { return std::filesystem::equivalent(it.path(), path, error); }))
-      return refuse_migration(kExitData, path + " is given twice");
-    auto source = Folder::look(path, Folder::Layout::Format1);
-    if (!source) return std::unexpected(source.error());
-    if (source->is_new())
-      return refuse_migration(kExitData, path + " holds no data: its node never completed its first start");
-    sources.push_back(*std::move(source));
-  }
+  const auto locked = lock_sources(migration->from, Folder::Layout::Format1);
+  if (!locked) return std::unexpected(locked.error());
+  const std::vector<Folder>& sources = *locked;
   const Identity first = sources.front().identity();
   AddressBook& members = migration->members;
   if (members.empty()) members.emplace(first.node, parse_address(kDefaultPeerAddress).value());

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -19,14 +18,6 @@
 
 namespace pawl::real {
 namespace {
-
-/// For the rest of the process. Changing the owner afterwards would make the directory look like a copy.
-std::expected<void, Failure> become_owner_of(const std::string& path) {
-  struct stat directory{};
-  if (::geteuid() != 0 || ::stat(path.c_str(), &directory) != 0 || directory.st_uid == 0) return {};
-  if (::setegid(directory.st_gid) == 0 && ::seteuid(directory.st_uid) == 0) return {};
-  return std::unexpected(cannot("act as the owner of", path));
-}
 
 /// The others are recorded as initial members that have lost their directories, so that they start with the
 /// same --members as in any cluster and are readmitted like a node with a new disk.
@@ -130,7 +121,7 @@ std::expected<void, Failure> fill_directory(Recovered& recovered, const std::str
 std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
                                              const AddressBook& members, const std::string& source,
                                              backup::ValueSpill& values) {
-  if (auto owned = become_owner_of(into); !owned) return owned;
+  if (auto owned = act_as_owner_of(into); !owned) return owned;
   auto done = fill_directory(recovered, into, identity, members, source, values);
   if (done || !is_unfinished(into) || done.error().exit_code == kExitTryLater) return done;
   // What follows the cause is advice for a running node.

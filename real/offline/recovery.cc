@@ -127,7 +127,7 @@ std::string loss_advice(const Recovered& recovered) {
       : absent.empty() ? "the data directories may be out of date"
                        : fmt::format("there is no data from the old cluster's {} {}",
                                      absent.size() == 1 ? "voter" : "voters", fmt::join(absent, ", "));
-  const bool may_split_transactions = recovered.level >= kStoreLevel && recovered.states.size() > 1;
+  const bool may_split_transactions = recovered.states.size() > 1;
   return fmt::format(
       "Acknowledged writes may be missing: {}.\n{}", cause,
       may_split_transactions ? "A transaction across groups may have survived only in part.\n" : "");
@@ -145,10 +145,8 @@ std::string completeness_advice(const Recovered& recovered) {
     text +=
         "WARNING: some of the data directories are copies. If a node ran after its copy was made, sequence "
         "values will repeat: discard the result and recover again with --stale.\n";
-  if (recovered.level >= kStoreLevel)
-    text += fmt::format("Recovered {}, then settled {} of open transactions.\n",
-                        quantity(recovered.keys, "key"), quantity(recovered.holds.count, "hold"));
-  return text;
+  return text + fmt::format("Recovered {}, then settled {} of open transactions.\n",
+                            quantity(recovered.keys, "key"), quantity(recovered.holds.count, "hold"));
 }
 
 std::optional<std::uint64_t> parse_count(std::string_view text) {

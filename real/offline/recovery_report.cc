@@ -14,24 +14,15 @@ namespace {
 std::string sequences_text(const Recovered& recovered, const Recovery& recovery) {
   const auto count = static_cast<std::uint64_t>(std::ranges::count(recovered.last_known, '\n'));
   const std::string state =
-      recovery.skip
-          ? fmt::format("{} {} values each; one that issued more WILL REPEAT values",
-                        count == 1 ? "skips" : "skip", *recovery.skip)
-          : fmt::format("{} SUSPENDED. Continue each beyond every value it may have issued: {}",
-                        count == 1 ? "is" : "are",
-                        recovered.level < kStoreLevel
-                            ? "pawl alter-sequence NAME --restart NEXT"
-                            : "pawl resume sequence NAME NEXT, or pawl resume sequences --skip COUNT");
+      recovery.skip ? fmt::format("{} {} values each; one that issued more WILL REPEAT values",
+                                  count == 1 ? "skips" : "skip", *recovery.skip)
+                    : fmt::format(
+                          "{} SUSPENDED. Continue each beyond every value it may have issued: pawl resume "
+                          "sequence NAME NEXT, or pawl resume sequences --skip COUNT",
+                          count == 1 ? "is" : "are");
   return fmt::format("{} {}. The last known values are in {}/{}.\n", quantity(count, "sequence"), state,
                      recovery.into, kLastKnownFile);
 }
-
-/// Suspensions are keys, which feature level 1 does not have.
-constexpr std::string_view kWithoutSuspensions =
-    "Sequences that the missing writes created are unknown and would start over: create them before clients "
-    "reconnect, and run with --resp-create no until then. Cycling sequences continue unchanged.\n"
-    "Known locks are blocked for one lease, and their holders are fenced. Other locks may still be in use: "
-    "keep clients away until your longest lease has passed since the old cluster stopped.\n";
 
 std::string rounded_text(std::uint64_t ms) {
   constexpr std::uint64_t kMinute = 60'000;
@@ -56,13 +47,12 @@ std::string suspensions_text(const Recovered& recovered, std::string_view source
       source, recovered.lease_ms, rounded_text(recovered.lease_ms));
 }
 
-std::string counters_text(std::uint64_t base, FeatureLevel level) {
+std::string counters_text(std::uint64_t base) {
   return fmt::format(
       "Fencing tokens and revisions continue above {} (epoch {}). If an earlier restore or recovery used "
-      "--epoch {} or more, repeat this one with a higher epoch.\n{}",
-      base, base >> recovery::kEpochShift, ((base - 1) >> recovery::kEpochShift) + 1,
-      level < kStoreLevel ? ""
-                          : "The history of all keys is compacted: watchers must read their keys again.\n");
+      "--epoch {} or more, repeat this one with a higher epoch.\n"
+      "The history of all keys is compacted: watchers must read their keys again.\n",
+      base, base >> recovery::kEpochShift, ((base - 1) >> recovery::kEpochShift) + 1);
 }
 
 std::string start_text(const Recovery& recovery, const Identity& identity) {
@@ -106,10 +96,9 @@ std::string recovery_report(const Recovered& recovered, const Recovery& recovery
   std::string text;
   if (!recovered.stale.empty()) {
     text += sequences_text(recovered, recovery);
-    text += recovered.level < kStoreLevel ? std::string(kWithoutSuspensions)
-                                          : suspensions_text(recovered, source);
+    text += suspensions_text(recovered, source);
   }
-  if (recovered.counter_base) text += counters_text(*recovered.counter_base, recovered.level);
+  if (recovered.counter_base) text += counters_text(*recovered.counter_base);
   return text + "Stop the old cluster for good, and never start a node on its data directories again. " +
          start_text(recovery, identity);
 }

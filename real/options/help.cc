@@ -22,7 +22,8 @@ constexpr auto kOfflineCommands = std::to_array<OfflineCommand>({
     {"recover", "create a new cluster from the data directories that survive the loss of a majority",
      "--into /var/lib/pawl-new /old/node-2 /old/node-3"},
     {"inspect", "verify the data directory of a stopped node", "/var/lib/pawl"},
-    {"migrate", "convert data directories of format 1", "--into /var/lib/pawl-new --alone /var/lib/pawl"},
+    {"migrate", "convert the data directories of a stopped cluster from before release 0.4.0",
+     "/var/lib/pawl"},
 });
 
 struct FlagSubject {

@@ -137,9 +137,9 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word, const 
       return "the peer has a different group count; check whether it runs an older pawld";
     case identity::Rebuff::OtherLevel:
       return fmt::format(
-          "the cluster's upgrade is finalized, and node {} or this node does not support its feature level; "
-          "upgrade the older pawld",
-          word.from.node.value);
+          "node {} and this node have no feature level in common; upgrade the older pawld, and finalize a "
+          "cluster below level {} under release 0.4.0 first",
+          word.from.node.value, kOldestLevel);
     case identity::Rebuff::NoMember:
       return fmt::format(
           "the peer claims to be node {}, which is not one of the other members; start a new node with "

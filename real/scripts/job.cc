@@ -34,7 +34,7 @@ class JobBatch {
                                                               .began = read_wall(),
                                                               .id = RandomChoices::fresh(),
                                                               .scope = job.scope},
-                                                             scripts, job.layout, backend);
+                                                             scripts, job.groups, backend);
     finished_.resize(results.size());
     for (std::size_t at = 0; at < results.size(); ++at) finished_[at].result = std::move(results[at]);
     return {std::move(finished_), reads_first_key_ && writes_first_key_};

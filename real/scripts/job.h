@@ -44,7 +44,7 @@ struct Job {
   /// Set if the job may share a commit with other jobs of this user. Their timestamps are then not reported.
   std::optional<std::string> batch_user{};
   /// Needed with `batch_user`.
-  transactions::ClusterLayout layout{};
+  std::uint64_t groups = 1;
   /// For the slow log. `command` is static.
   Instant received_at = read_monotonic();
   std::string_view command{};

@@ -147,6 +147,28 @@ TEST_F(Acquainted, AnotherClusterIsNotListenedTo) {
   EXPECT_EQ(Process(known, "m3", 9).greet(one_).error(), Rebuff::OtherGroups);
 }
 
+TEST(Acquaintances, ANodeOfTheLastReleaseIsAcceptedUnlessItsClusterIsNotFinalized) {
+  struct Case {
+    KnownCluster peer;
+    wire::Levels levels;
+    bool is_accepted;
+  };
+  const KnownCluster empty = first_start(line_of(2), 77).value();
+  for (const Case& it : {Case{founder(2), {5, 5, 5}, true}, Case{founder(2), {5, 5, 3}, true},
+                         Case{founder(2), {5, 4, 4}, false}, Case{founder(2), {5, 0, 0}, false},
+                         Case{empty, {5, 0, 0}, true}, Case{empty, {4, 0, 0}, false}}) {
+    for (const KnownCluster& own : {founder(1), first_start(line_of(1), 55).value()}) {
+      Process node(own, "m1", 1);
+      wire::Greeting greeting = Process(it.peer, "m2", 2).greeting_to(NodeId{1});
+      greeting.levels = it.levels;
+      const auto taken = node.greeted(Connection{2}, greeting, "m2");
+      EXPECT_EQ(taken.has_value(), it.is_accepted) << it.levels.supported << " " << it.levels.directory;
+      EXPECT_TRUE(taken || taken.error() == Rebuff::OtherLevel);
+      EXPECT_EQ(node.membership().known().level, kOldestLevel);
+    }
+  }
+}
+
 TEST_F(Acquainted, WhoBeganAloneInTheSeatOfAMemberEnds) {
   Process alone(first_start({.id = NodeId{3}, .peer = at("m3"), .may_begin_alone = true}, 77).value(), "m3",
                 9);

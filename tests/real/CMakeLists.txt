@@ -2,7 +2,7 @@
 pawl_test(resp_text_test commands_test.cc parser_test.cc sequence_command_test.cc answers_test.cc
           LIBS pawl_real_resp_text pawl_machine)
 pawl_test(real_folder_test folder_marks_test.cc folder_test.cc LIBS pawl_real_host LABELS threads)
-pawl_test(real_store_test table_pace_test.cc older_rows_test.cc pending_rows_test.cc row_writer_test.cc store_groups_test.cc store_test.cc stored_blocks_test.cc LIBS pawl_sanitizer pawl_real_disk LABELS threads)
+pawl_test(real_store_test table_pace_test.cc pending_rows_test.cc row_writer_test.cc store_groups_test.cc store_test.cc stored_blocks_test.cc LIBS pawl_sanitizer pawl_real_disk LABELS threads)
 pawl_test(real_backend_test backend_test.cc LIBS pawl_sanitizer pawl_real_disk LABELS threads)
 pawl_test(real_recovery_test recovery_test.cc LIBS pawl_real_offline)
 pawl_test(real_whole_rows_test whole_rows_test.cc LIBS pawl_real_disk pawl_node)

@@ -78,31 +78,6 @@ std::vector<std::string> flags(const std::string& data, std::uint16_t resp_port)
           "--grpc", "off", "--resp", "127.0.0.1:" + std::to_string(resp_port)};
 }
 
-TEST(DiskFull, AFolderOfAnEarlierVersionStaysOneUntilThereIsRoomForItsRows) {
-  const TemporaryFolder folder;
-  SmallDisk disk(folder / "disk");
-  ASSERT_TRUE(disk.is_mounted()) << kMayNotMount;
-  const std::string path = folder / "disk/d";
-  const auto open = [&] { return Folder::open(path, {ClusterId{1}, NodeId{1}}).value(); };
-  const std::string text = "pawl data folder\nformat 3\ncluster 1\nnode 1\nstate ready\n";
-  {
-    Folder made = open();
-    ASSERT_TRUE(Store::open(made, no_failure).has_value());
-    ASSERT_TRUE(made.write("identity", fmt::format("{}check {:016x}\n", text,
-                                                   Hasher{}.add(std::string_view(text)).finish().low)));
-  }
-  Folder old = open();
-  Store store = Store::open(old, no_failure).value();
-  ASSERT_TRUE(store.boot(1).has_value());
-  disk.fill();
-  EXPECT_TRUE(store.make_current(old).error().what.contains(
-      "free disk space and restart, or keep using the previous version"));
-  EXPECT_TRUE(old.read("identity")->starts_with(text));
-  disk.make_room();
-  EXPECT_TRUE(store.make_current(old).has_value());
-  EXPECT_FALSE(old.read("identity")->starts_with(text));
-}
-
 TEST(DiskFull, AtTheFirstStartNothingIsLeftHalfDone) {
   const TemporaryFolder folder;
   SmallDisk disk(folder / "disk");

@@ -20,7 +20,6 @@ std::string recover_with_part(const machine::Step& step) {
                           .timestamp = kTimestamp};
   const raft::LogPosition last{Term{1}, LogIndex{1}};
   Recovered old;
-  old.level = kStoreLevel;
   old.states = {{last, {}, {store::row_of({decision})}},
                 {last, {}, {store::row_of({commit::LedgerHead{1}}), store::row_of({hold})}}};
   const TemporaryFolder folder;

@@ -25,7 +25,7 @@ inline node::RowsWrite version_write(const std::vector<std::uint64_t>& added,
     const store::Position position{revision, 0};
     versions.add({position, store::Version::make({"key", pawl::Bytes("value"), position, revision, 1, 1})});
   }
-  node::RowsWrite rows{.changes = {}, .applied = LogIndex{1}, .applied_time = {}, .may_pack = true};
+  node::RowsWrite rows{.changes = {}, .applied = LogIndex{1}, .applied_time = {}};
   rows.changes.add(std::move(versions));
   return rows;
 }

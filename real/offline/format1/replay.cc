@@ -17,8 +17,9 @@ constexpr Duration kRetention = seconds(86'400);
 constexpr std::size_t kRecordsMax = 1'000'000;
 constexpr Duration kKeyAheadMax = seconds(60);
 
-/// Sequences behave as in machine::Edition::First. Idempotency records do not: format 1 keeps keys of both
-/// kinds in one queue, in order of arrival, and that decides which requests in its log took effect.
+/// Sequences behave as in the first edition (core/machine/legacy). Idempotency records do not: format 1 keeps
+/// keys of both kinds in one queue, in order of arrival, and that decides which requests in its log took
+/// effect.
 class Replayer {
  public:
   [[nodiscard]] bool restore(machine::Row row) {
@@ -42,7 +43,7 @@ class Replayer {
         static_cast<void>(perform(context, request));
         continue;
       }
-      const machine::Asked asked = machine::asked_by(request, machine::Edition::First);
+      const machine::Asked asked = machine::asked_by(request, context.former());
       if (!admits(context, asked.key)) continue;
       if (records_.size() >= kRecordsMax) forget_oldest();
       keys_.insert(asked.key);

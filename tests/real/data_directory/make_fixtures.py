@@ -1,6 +1,6 @@
 """Writes fixtures/formatN-*.tar.xz with a release's binaries. Usage: make_fixtures.py BIN_DIR N
 
-docs/upgrade.md lists the releases of formats 1 and 7. Later formats: make_store_fixtures.py.
+docs/upgrade.md lists the releases of formats 1, 7 and 10. For the key/value store: make_store_fixtures.py.
 """
 
 import pathlib

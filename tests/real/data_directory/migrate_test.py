@@ -1,19 +1,16 @@
-"""Data directories of both released formats give the replies that their own release gave (make_fixtures.py)."""
+"""Migrated data directories give the replies that their own release gave (make_fixtures.py)."""
 
+import os
 import shutil
 import signal
 import unittest
 
 import archive
 import support
-from support import ask, flag
+from support import ask, contents, flag
 
 
-def contents(directory):
-    return {path: path.read_bytes() for path in directory.rglob("*") if path.is_file()}
-
-
-class Migrate(support.Test):
+class Migration(support.Test):
     def check_replies(self, node, replies):
         for command, expected in replies:
             reply = ask(node, command)
@@ -23,6 +20,91 @@ class Migrate(support.Test):
                 reply = {name: fields.get(name) for name in expected}
             self.assertEqual(reply, expected, command)
 
+
+class InPlace(Migration):
+    def unpacked(self, fixture):
+        cluster = self.cluster(int(fixture.split("-")[1]))
+        return cluster, archive.unpack(fixture, cluster.folder)
+
+    def test_a_cluster_that_was_never_finalized_keeps_its_data_and_idempotency_keys(self):
+        for fixture in "format7-1-stopped", "format7-3-killed", "format10-1-stopped", "format10-3-killed":
+            with self.subTest(fixture):
+                cluster, replies = self.unpacked(fixture)
+                directories = [node.data for node in cluster.nodes]
+                before = contents(cluster.folder)
+                self.assertIn("migrated from feature level", self.pawld("migrate", *directories))
+                changed = [path for path, data in contents(cluster.folder).items() if before.get(path) != data]
+                self.assertCountEqual(changed, [it / "identity" for it in directories])
+                self.assertIn("needs no migration", self.pawld("migrate", *directories))
+                cluster.start()
+                self.check_replies(cluster.nodes[0], replies)
+                self.assertEqual(ask(cluster.nodes[-1], "SET new-key v"), "OK")
+                support.wait_for(lambda it=cluster.nodes[0]: "feature_level=5" in it.log_path.read_text(), "the level")
+                cluster.kill()
+                self.assertIn("feature level: 5", self.pawld("inspect", directories[0]))
+            self.doCleanups()
+
+    def test_the_first_leader_serves_keys_and_backups_while_a_member_is_missing(self):
+        cluster, _ = self.unpacked("format7-3-killed")
+        self.pawld("migrate", *(node.data for node in cluster.nodes))
+        for node in cluster.nodes[:2]:
+            support.set_flag(node, "--confirm", "never")
+            node.start()
+        self.assertEqual(ask(cluster.nodes[0], "MSET a 1 b 2"), "OK")
+        support.wait_for(lambda: "feature_level=5" in cluster.nodes[0].log_path.read_text(), "the level")
+        done = cluster.ask("backup", str(cluster.folder / "pawl.backup"))
+        self.assertEqual(done.returncode, 0, done)
+
+    def test_wrong_arguments_change_nothing(self):
+        cluster, _ = self.unpacked("format7-3-killed")
+        first, running = self.directory(), self.cluster(1).nodes[0]
+        archive.unpack("format1-1-killed", first)
+        running.start()
+        ask(running, "GET k")
+        old, before = cluster.nodes[0].data, contents(cluster.folder)
+        for status, message, words in (
+            (64, "no data directory", ()), (64, "require --into", ("--alone", old)),
+            (64, "requires a value", ("--into", "", old)), (65, "given twice", (old, old)),
+            (65, "no identity file", (old, cluster.folder)), (65, "migrate --into", (old, first / "node-1")),
+            (65, "migrated in place", ("--into", first / "new", "--alone", old)),
+            (75, "another process", (old, running.data)),
+        ):
+            with self.subTest(message):
+                self.assertIn(message, self.pawld("migrate", *words, status=status))
+                self.assertEqual(contents(cluster.folder), before)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_the_files_keep_their_owner(self):
+        cluster, _ = self.unpacked("format7-3-killed")
+        cluster.folder.chmod(0o755)
+        owners = dict(zip((node.data for node in cluster.nodes), (4001, 4002, 0)))
+        for directory, owner in owners.items():
+            for path in directory, *directory.rglob("*"):
+                os.chown(path, owner, owner)
+        self.pawld("migrate", *owners)
+        self.assertEqual([(it / "identity").stat().st_uid for it in owners], list(owners.values()))
+
+    @unittest.skipUnless(support.FAILING_CALLS.exists(), "needs failing_calls.so")
+    def test_it_survives_a_kill_or_an_error_at_every_call(self):
+        def migrate(fault, status):
+            cluster, replies = self.unpacked("format10-1-stopped")
+            node, calls = cluster.nodes[0], self.directory() / "calls"
+            self.pawld("migrate", node.data, status=status, env=support.traced(node.data, calls, fault))
+            return node, replies, calls.read_text().splitlines()
+
+        calls = migrate("", 0)[2]
+        self.assertGreaterEqual(len(calls), 4, calls)
+        for at, call in enumerate(calls):
+            for fault, status in ("kill", -signal.SIGKILL), ("eio", 73):
+                with self.subTest(call=call, fault=fault):
+                    node, replies, _ = migrate(f"{fault} {calls[:at + 1].count(call)} {call}", status)
+                    self.pawld("migrate", node.data)
+                    node.start()
+                    self.check_replies(node, replies)
+                self.doCleanups()
+
+
+class Format1(Migration):
     def migrated(self, size, ending, sources=None):
         cluster, old = self.cluster(size), self.directory()
         replies = archive.unpack(f"format1-{size}-{ending}", old)
@@ -51,14 +133,6 @@ class Migrate(support.Test):
         node.start()
         support.wait_for(lambda: "installed snapshot" in node.log_path.read_text(), "the snapshot")
         self.check_replies(node, replies)
-
-    def test_format_7_opens_without_migration(self):
-        for size, ending in ((1, "stopped"), (3, "killed")):
-            cluster = self.cluster(size)
-            replies = archive.unpack(f"format7-{size}-{ending}", cluster.folder)
-            self.check_refused(65, "needs no migration", "--alone", cluster.nodes[0].data)
-            cluster.start()
-            self.check_replies(cluster.nodes[0], replies)
 
     def test_a_start_on_format_1_names_the_command(self):
         cluster = self.cluster(1)

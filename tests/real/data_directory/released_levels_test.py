@@ -16,7 +16,7 @@ def hashes(report):
 
 
 def without_revisions(fields):
-    """A restore continues revisions at its own clock."""
+    """A restore or recovery continues revisions at its own clock."""
     return {name: value for name, value in fields.items() if name != "revision"}
 
 
@@ -48,10 +48,28 @@ class ReleasedLevels(support.Test):
             with self.subTest(fixture):
                 cluster, replies = self.unpacked(fixture)
                 environment = at_time_of_writing(cluster.folder)
+                for node in cluster.nodes:
+                    self.migrate_if_refused(node)
                 for node in cluster.nodes[1:]:
                     node.start(env=environment)
                 start(cluster.nodes[0], env=environment)
                 self.check_replies(cluster.nodes[0], replies)
+            self.doCleanups()
+
+    @unittest.skipUnless(WRONG_CLOCK.exists(), "needs wrong_clock.so")
+    def test_recovery_keeps_all_data_and_writes_level_5(self):
+        for fixture in FIXTURES:
+            with self.subTest(fixture):
+                (old, replies), node = self.unpacked(fixture), add_ports(self.cluster(1))
+                environment = at_time_of_writing(old.folder)
+                report = self.pawld("recover", "--into", node.data, "--members", support.flag(node, "--members"),
+                                    *(it.data for it in old.nodes), env=environment)
+                self.assertIn("No acknowledged write is missing", report)
+                self.assertIn("feature level: 5", self.pawld("inspect", node.data))
+                start(node, env=environment)
+                # A recovery of copies restarts the history, which watches and open transactions need.
+                kept = [it for it in replies if not re.search("watch|&revision=|transactions:|open-", it[0][0])]
+                self.check_replies(node, json.loads(json.dumps(kept), object_hook=without_revisions))
             self.doCleanups()
 
     def test_backups_give_the_released_replies(self):
@@ -59,6 +77,7 @@ class ReleasedLevels(support.Test):
             with self.subTest(fixture):
                 old, node = self.unpacked(fixture)[0].folder, add_ports(self.cluster(1))
                 self.pawld("restore", "--into", node.data, old / "pawl.backup")
+                self.assertIn("feature level: 5", self.pawld("inspect", node.data))
                 start(node)
                 support.wait_for(lambda it=node: '"session"' not in json.dumps(call(it, "GET /v1/keys?limit=1000")),
                                  "the keys of fenced sessions to go")

@@ -25,6 +25,7 @@ class ReleasedStore(support.Test):
             elif WRONG_CLOCK.exists():
                 cluster.use_storage(kind)
                 environment = at_time_of_writing(cluster.folder)
+                self.migrate_if_refused(node)
             else:
                 self.skipTest("needs wrong_clock.so")
             start(node, env=environment)
@@ -89,6 +90,7 @@ class ReleasedStore(support.Test):
             if source == "backup":
                 shutil.rmtree(node.data)
                 self.pawld("restore", "--into", node.data, cluster.folder / "pawl.backup")
+            self.migrate_if_refused(node)
             start(node)
             for request, (status, released) in replies:
                 with self.subTest(fixture=fixture, source=source, request=request[0]):
@@ -99,15 +101,14 @@ class ReleasedStore(support.Test):
                 self.assertEqual(done.returncode, 0, done)
             self.assertEqual([call(node, *request)[0] for request, _ in replies], [200] * len(replies))
 
-    def test_finalization_completes_a_stuck_transaction(self) -> None:
+    def test_migration_completes_a_stuck_transaction(self) -> None:
         for ending in "killed", "stopped":
             cluster = self.cluster(1)
             node = add_ports(cluster)
             archive.unpack(f"format8-stuck-hold-{ending}", cluster.folder)
+            self.migrate_if_refused(node)
             node.start()
             self.assertEqual(support.ask(node, "GET a"), "new")
-            done = cluster.ask("--timeout", "50", "upgrade", "finalize")
-            self.assertEqual(done.returncode, 0, done)
             self.assertEqual(support.ask(node, "GET b"), "6")
             support.wait_for(lambda node=node: re.search("transaction that was stuck.*keys=b", node.log_tail(1000)),
                              "the keys were not logged")

@@ -5,6 +5,7 @@ import http.client
 import functools
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -57,6 +58,10 @@ def uuid7(ahead_s=0):
 
 def write(node, command):
     return ask(node, f"{command} KEY {uuid7()}")
+
+
+def contents(directory):
+    return {path: path.read_bytes() for path in directory.rglob("*") if path.is_file()}
 
 
 def fields(reply):
@@ -132,6 +137,16 @@ class Test(unittest.TestCase):
         done = subprocess.run([BIN / "pawld", *map(str, words)], capture_output=True, text=True, timeout=120, **options)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
+
+    def migrate_if_refused(self, node):
+        """Before a start on a fixture. A format below 11 must be refused unchanged, and the message names both ways."""
+        if int(re.search(r"format (\d+)", (node.data / "identity").read_text())[1]) % 1000 >= 11:
+            return
+        before = contents(node.data)
+        self.assertRegex(self.pawld(*node.command[1:], status=65),
+                         rf"0\.4\.0.*`pawl upgrade finalize`.*`pawld migrate {node.data}`.*nothing was changed")
+        self.assertEqual(contents(node.data), before)
+        self.pawld("migrate", node.data)
 
 
 def main():
