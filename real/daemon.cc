@@ -29,6 +29,7 @@
 #include "real/host/host.h"
 #include "real/net/listener.h"
 #include "real/options/changes.h"
+#include "real/options/exposure.h"
 #include "real/peers/peers.h"
 #include "real/shutdown.h"
 #include "real/supervision.h"
@@ -41,25 +42,6 @@ void stop_at_once(const Log& log, const Failure& failure) {
   log.error("exiting exit_code={} error={}", failure.exit_code, failure.what);
   flush_log();
   ::_exit(failure.exit_code);
-}
-
-void warn_of_open_ports(const Config& config, const Address& peer, bool has_access_control, const Log& log) {
-  const auto warn = [&](std::string_view flag, const std::optional<Address>& address, std::string_view can) {
-    if (!address || is_loopback(*address)) return;
-    log.warn(
-        "listening on a non-loopback address without authentication flag={} address={} risk=\"anyone who can "
-        "connect can {}\"",
-        flag, text_of(*address), can);
-  };
-  if (config.tls && config.tls->requires_client_certificate) return;
-  if (!config.tls || config.tls->mode != tls::Mode::Require)
-    warn("--peer", peer, "act as a member; use a firewall to allow only cluster members");
-  warn("--http", config.http, "read this node's metrics");
-  if (has_access_control) return;
-  warn("--grpc", config.grpc, "change sequences, locks and members; allow only your own clients");
-  warn("--resp", config.resp, "change sequences and locks; allow only your own clients");
-  warn("--etcd", config.etcd, "change etcd keys and leases; allow only your own clients");
-  warn("--rest", config.rest, "change keys, sequences, locks and members; allow only your own clients");
 }
 
 using ReadAgain = std::function<std::expected<Config, Failure>()>;
@@ -126,6 +108,7 @@ class NodeRun {
     const Address peer = config_.is_peer_given
                              ? config_.peer
                              : KeptCluster::known_address(config_.data).value_or(config_.peer);
+    if (const auto closed = refuse_open_ports(config_, peer); !closed) return std::unexpected(closed.error());
     auto peer_socket = listen(loop_, peer, {.clients = "peers", .flag = "--peer"});
     if (!peer_socket) return std::unexpected(peer_socket.error());
     if (const auto bound = ports_.listen(loop_, [this] { return progress_.phase(); }); !bound)
@@ -152,7 +135,7 @@ class NodeRun {
     log_.info("server listens for peers address={}", text_of(local_address(*peer_socket)));
     Peers peers(loop_, settings, *std::move(peer_socket), log_, directory_.cluster(), host, failed, tls_);
     host.connect(peers);
-    return serve(host, peers, peer, options->retention);
+    return serve(host, peers, options->retention);
   }
 
  private:
@@ -166,6 +149,7 @@ class NodeRun {
             .data_folder = directory_.folder().path(),
             .folder_is_current = [this] { directory_.confirm(); },
             .outvoted = [this](LogIndex index) { return mark_outvoted(directory_.folder(), index); },
+            .is_insecure = config_.is_insecure,
             .readmits = config_.readmit == Readmit::Auto,
             .state_bytes_per_second = state_bytes_per_second()};
   }
@@ -175,17 +159,21 @@ class NodeRun {
   }
 
   /// Starts what runs beside the node, and turns the loop until the node has stopped.
-  std::expected<End, Failure> serve(Host& host, Peers& peers, const Address& peer,
-                                    const machine::Retention& retention) {
+  std::expected<End, Failure> serve(Host& host, Peers& peers, const machine::Retention& retention) {
     Folder& folder = directory_.folder();
     RowStore& rows = directory_.store().rows();
     DiskQuota disk_quota(host, folder, rows.backend(), config_.numbers, log_);
     HistoryTrimmer history_trimmer(host, retention);
-    auth::PolicyFeed policy_feed(host, ports_.gateway().access(), config_.data, log_);
+    if (serves_only_certificates(config_)) ports_.gateway().access().require_certificates();
+    auth::PolicyFeed policy_feed(host, ports_.gateway().access(), directory_.cluster().known(), config_.data,
+                                 log_);
     backup::Source backups(host, folder, rows, state_bytes_per_second(), log_);
     ports_.gateway().serve_backups(backups);
     ports_.attach(host);
-    warn_of_open_ports(config_, peer, ports_.gateway().access().policy()->is_enabled, log_);
+    if (config_.is_insecure)
+      log_.warn(
+          "running with --insecure: without TLS and access control, anyone who reaches a port has every "
+          "right");
     apply_limits(host);
     const auto certificates = watch_tls(tls_, config_);
     follow_hangups(hangups_, [&] {
@@ -223,7 +211,7 @@ class NodeRun {
   }
 
   void apply_limits(Host& host) {
-    ports_.apply_settings();
+    ports_.apply_settings(directory_.cluster().known().addresses);
     host.wait_for_leaders(milliseconds(config_.numbers.ready_ms));
     host.set_slow_time(milliseconds(config_.numbers.slow_request_ms));
   }

@@ -1,5 +1,6 @@
 #include "real/data_directory.h"
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 
 #include "real/base/clock.h"
@@ -102,7 +103,8 @@ std::expected<node::Options, Failure> DataDirectory::prepare(const std::vector<n
     return std::unexpected(checked.error());
   if (!options.raft.may_be_old) {
     confirm();
-  } else if (const auto doubted = doubt_place(*folder_, provenance_); !doubted) {
+  } else if (const auto doubted = doubt_place(*folder_, std::max(provenance_, Provenance::Touched));
+             !doubted) {
     return std::unexpected(doubted.error());
   }
   return options;

@@ -30,6 +30,9 @@ struct Incarnation {
 
 enum class Stage : std::uint8_t { New, Promised, Accepted, Born, Open, Guest };
 
+/// Whether an operator has asked for the cluster (core/identity/founding.cc).
+enum class Order : std::uint8_t { None, Given, Forced };
+
 /// What a folder must never forget of its cluster's birth.
 struct Record {
   /// Counts the records that this folder has had: of two words of one folder the later one holds.

@@ -41,19 +41,15 @@ Acquaintances::Acquaintances(Membership membership, wire::Greeting own, std::opt
     : membership_(std::move(membership)), own_(std::move(own)), given_groups_(groups) {
   const KnownCluster& known = membership_.known();
   if (membership_.is_held() || (!known.source.empty() && known.addresses.size() > 1))
-    listening_.begin(known.addresses.at(known.self.node));
+    listening_ = listening_time(known.addresses.at(known.self.node));
 }
 
 std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::Greeting greeting,
                                                    const std::string& host) {
   const NodeId self = membership_.known().self.node;
   std::optional<Address> place = place_of(greeting.peer_address, host);
-  if (membership_.is_held() && is_former_peer(greeting, place)) {
-    PAWL_SOMETIMES("identity.former-peer-holds-the-bootstrap");
-    listening_.note_call(greeting, place);
-    if (membership_.known().addresses.size() == 1) is_taken_for_member_ = true;
-    if (!is_member(greeting.birth.from.node)) return std::unexpected(Rebuff::FormerPeer);
-  }
+  if (note_earlier_cluster(greeting, place) && !is_member(greeting.birth.from.node))
+    return std::unexpected(Rebuff::FormerPeer);
   if (membership_.is_foreign(greeting.birth.record)) {
     const bool is_stray_restore =
         !greeting.source.empty() && greeting.members && has_one_voter(greeting.members->members);
@@ -87,17 +83,6 @@ std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::
   return {};
 }
 
-/// An initial member at its own address is no such caller: this node learns from it which cluster to join.
-bool Acquaintances::is_former_peer(const wire::Greeting& greeting,
-                                   const std::optional<Address>& place) const {
-  const KnownCluster& known = membership_.known();
-  const birth::Record& record = greeting.birth.record;
-  const auto listed = known.addresses.find(greeting.birth.from.node);
-  return greeting.was_member && has_begun(record) && greeting.receiver == known.self.node &&
-         std::ranges::count(record.members, known.self) == 0 &&
-         (listed == known.addresses.end() || listed->second != place);
-}
-
 /// Whether who is no member is answered.
 bool Acquaintances::may_call(const Speaker& speaker) const {
   const bool is_known = speaker.greeting.is_joining || membership_.is_kin(speaker.greeting.birth.record);
@@ -112,7 +97,7 @@ bool Acquaintances::may_call(const Speaker& speaker) const {
 /// one that has ended, and no order of their greetings is better than another.
 void Acquaintances::listen_anew() {
   const bool was_bootstrapping = !membership_.has_begun();
-  const bool was_held = membership_.is_held();
+  const bool could_found = membership_.could_found();
   voices_.clear();
   for (const auto& [connection, speaker] : speakers_) {
     if (!is_compatible(speaker.greeting)) continue;
@@ -126,10 +111,11 @@ void Acquaintances::listen_anew() {
   }
   for (const auto& [node, voice] : voices_) {
     const wire::Greeting& greeting = greetings_[node] = speakers_.at(voice).greeting;
+    follow_order(greeting);
     membership_.hear(greeting.birth, greeting.groups);
   }
   if (was_bootstrapping) choose_initial_level();
-  if (was_held && !membership_.is_held()) listening_.end();
+  if (could_found && !membership_.could_found()) listening_.reset();
   newcomers_.clear();
   for (const auto& [node, voice] : voices_) {
     const wire::Greeting& greeting = greetings_.at(node);
@@ -138,6 +124,8 @@ void Acquaintances::listen_anew() {
     if (membership_.known().source.empty() && membership_.is_kin(greeting.birth.record) &&
         is_cluster_name(greeting.source))
       membership_.set_source(greeting.source);
+    if (membership_.known().first_admin.empty() && membership_.is_kin(greeting.birth.record))
+      membership_.set_first_admin(greeting.first_admin);
     if (is_newcomer(greeting) && keeps_up(greeting, membership_)) newcomers_.push_back(member_at(node));
   }
   std::erase_if(greetings_,
@@ -163,23 +151,15 @@ void Acquaintances::compare_with_rivals() {
   preferred_.reset();
   if (membership_.known().source.empty()) return;
   const auto has_refused = [&](const auto& it) { return refusing_.contains(it.first); };
-  if (listening_.period() && std::ranges::all_of(vacant_addresses(), has_refused)) listening_.end();
+  if (listening_ && std::ranges::all_of(vacant_addresses(), has_refused)) listening_.reset();
   for (Rival& rival : rivals())
     if (!preferred_ && rival.has_quorum && yields_to(own_rank(), rival.rank)) preferred_ = std::move(rival);
-  PAWL_SOMETIMES("identity.restored-cluster-yields", yields());
-}
-
-void Acquaintances::end_listening() {
-  listening_.end();
-  if (!membership_.is_held()) return;
-  membership_.allow_bootstrap();
-  choose_initial_level();
-  listen_anew();
-  adopt_levels();
+  if (preferred_) membership_.set_yielded_to(preferred_->rank.name);
+  PAWL_SOMETIMES("identity.restored-cluster-yields", preferred_.has_value());
 }
 
 void Acquaintances::refused_at(NodeId member) {
-  if (!listening_.period() || !is_member(member)) return;
+  if (!listening_ || !is_member(member)) return;
   refusing_.insert(member);
   compare_with_rivals();
 }
@@ -190,7 +170,11 @@ void Acquaintances::resolved(const std::string& host, std::set<std::string> numb
 }
 
 bool Acquaintances::delays_serving() const {
-  return listening_.period() && (!membership_.is_held() || membership_.known().addresses.size() == 1);
+  const KnownCluster& known = membership_.known();
+  if (!membership_.could_found()) return listening_ && !known.source.empty();
+  // A node that waits for the operator must let the operator in.
+  return listening_ && known.addresses.size() == 1 && !membership_.lacks_order() &&
+         known.earlier_cluster.empty();
 }
 
 /// A node that only claims the address of a member which is connected is elsewhere.
@@ -244,7 +228,7 @@ void Acquaintances::follow(const raft::Configuration& newest, const raft::Member
     return greeting == nullptr || !keeps_up(*greeting, membership_);
   });
   // With a second voter, the node cannot serve before it has heard its own cluster.
-  if (!has_one_voter(settled.members)) listening_.end();
+  if (!has_one_voter(settled.members)) listening_.reset();
   compare_with_rivals();
 }
 
@@ -291,6 +275,11 @@ wire::Greeting Acquaintances::greeting_to(NodeId node) const {
   greeting.groups = known.groups;
   greeting.levels = own_levels();
   greeting.source = known.source;
+  greeting.first_admin = known.first_admin;
+  if (membership_.could_found()) {
+    greeting.order = membership_.order();
+    greeting.earlier_cluster = known.earlier_cluster;
+  }
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }

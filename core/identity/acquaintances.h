@@ -15,7 +15,9 @@
 //   links()
 //      and to the doors of known().join
 //   4. run a node, from the moment at which membership().has_begun()
-//   5. time the period of listening(), if that is a new one, and resolve hosts_to_resolve()
+//   5. resolve hosts_to_resolve()
+//
+// At its start, a host times listening().
 
 #include <cstdint>
 #include <expected>
@@ -48,6 +50,18 @@ enum class Rebuff : std::uint8_t {
 struct UpgradeBlocker {
   NodeId node;
   bool is_connected = false;
+};
+
+/// Why a node does not take the operator's order to found a cluster, or to serve again.
+struct InitRefusal {
+  enum class Why : std::uint8_t {
+    Exists,         ///< it belongs to a cluster, or is joining one
+    MemberMissing,  ///< `node` is not connected, or has other members or groups
+    InDoubt,        ///< `node` has heard another cluster, so the order must be forced
+    RivalRuns,      ///< the cluster to which it yields still has a quorum
+  };
+  Why why = Why::Exists;
+  NodeId node;
 };
 
 /// A node that is there, is no member, and asks to become one.
@@ -85,12 +99,23 @@ class Acquaintances {
   /// As Membership::follow.
   void follow(const raft::Configuration& newest, const raft::MembersSince& settled);
   void tell_of(const wire::Health& health) { own_.health = health; }
-  /// The period of listening() is over.
-  void end_listening();
   /// The member's address refuses connections, so no other cluster has a node there.
   void refused_at(NodeId member);
   /// As OtherClusters::resolved.
   void resolved(const std::string& host, std::set<std::string> numbers);
+
+  // -- creating a cluster, and ending a doubt (founding.cc) --
+
+  /// The time of listening() is over.
+  void end_listening();
+  /// Whether initialize() could have an effect.
+  bool awaits_init() const;
+  /// The operator's command. `admin` is as KnownCluster::first_admin.
+  std::expected<void, InitRefusal> initialize(bool is_forced, std::string admin);
+  /// Whether only a forced order lets this empty node go on.
+  bool is_held_by_earlier_cluster() const;
+  /// The members of earlier clusters that have called this process, and their addresses.
+  const std::map<NodeId, std::string>& former_peers() const { return former_peers_; }
 
   // -- feature levels (finalization.cc) --
 
@@ -107,7 +132,8 @@ class Acquaintances {
 
   const Membership& membership() const { return membership_; }
   std::optional<Refusal> refusal() const;
-  const Listening& listening() const { return listening_; }
+  /// For how long after its start the node listens for other clusters; none if it does not, or has stopped.
+  std::optional<Duration> listening() const { return listening_; }
   /// The node listens before it serves by its own vote. Its host keeps clients waiting meanwhile.
   bool delays_serving() const;
   /// Other clusters with nodes at the addresses of this restored node's members. Their connections stay open,
@@ -117,10 +143,11 @@ class Acquaintances {
   std::set<std::string> hosts_to_resolve() const {
     return other_clusters_.hosts_to_resolve(vacant_addresses());
   }
-  /// The one that serves in this cluster's place. Meanwhile this node hears no peer, and its host refuses all
-  /// requests.
+  /// The one that serves in this cluster's place right now.
   const std::optional<Rival>& preferred_rival() const { return preferred_; }
-  bool yields() const { return preferred_.has_value(); }
+  /// From when it first has such a rival until initialize(), this node hears no peer, and its host refuses
+  /// all requests.
+  bool yields() const { return !membership_.known().yielded_to.empty(); }
   /// All other members, and all who call and are answered.
   AddressBook links() const;
   /// `node` is kNobody at a door.
@@ -146,7 +173,13 @@ class Acquaintances {
   bool may_call(const Speaker& speaker) const;
   bool has_moved(NodeId member) const;
   bool is_newcomer(const wire::Greeting& greeting) const;
-  bool is_former_peer(const wire::Greeting& greeting, const std::optional<Address>& place) const;
+  /// False unless the caller's cluster counts this empty node as a member.
+  bool note_earlier_cluster(const wire::Greeting& greeting, const std::optional<Address>& place);
+  /// It speaks to this very directory, and wants the same cluster.
+  bool is_fellow_founder(const wire::Greeting& greeting) const;
+  bool hears_a_founded_cluster() const;
+  void follow_order(const wire::Greeting& greeting);
+  void follow_bootstrap();
   void listen_anew();
   ClusterRank own_rank() const;
   void compare_with_rivals();
@@ -164,7 +197,8 @@ class Acquaintances {
   std::optional<std::uint64_t> given_groups_;
   FeatureLevel bootstrap_level_ = kSupportedLevel;
   bool is_taken_for_member_ = false;
-  Listening listening_;
+  std::optional<Duration> listening_;
+  std::map<NodeId, std::string> former_peers_;
   std::set<NodeId> refusing_;
   OtherClusters other_clusters_;
   std::optional<Rival> preferred_;

@@ -33,6 +33,13 @@ struct KnownCluster {
   FeatureLevel level = kOldestLevel;
   /// The cluster_name() of the cluster from which this one was restored or recovered; otherwise empty.
   std::string source{};
+  /// The name of a cluster that called this empty directory as a member. It counts until the record is
+  /// settled.
+  std::string earlier_cluster{};
+  /// The name of the cluster to which this restored node yields; empty if it may serve.
+  std::string yielded_to{};
+  /// The user whom `pawl init` made the administrator; empty if the cluster began without access control.
+  std::string first_admin{};
   bool operator==(const KnownCluster&) const = default;
 };
 

@@ -45,6 +45,11 @@ Membership::Membership(KnownCluster known, Bootstrap bootstrap)
   settle();
 }
 
+bool Membership::is_held() const {
+  if (!could_found() || bootstrap_ == Bootstrap::Allowed || order_ == birth::Order::Forced) return false;
+  return !has_listened_ || lacks_order() || !known_.earlier_cluster.empty();
+}
+
 bool Membership::is_left_behind() const { return !has_begun() && has_heard_of_a_beginning_; }
 
 bool Membership::is_alone() const {
@@ -114,8 +119,14 @@ void Membership::settle() {
   }
 }
 
-void Membership::allow_bootstrap() {
-  bootstrap_ = Bootstrap::Allowed;
+void Membership::end_listening() {
+  has_listened_ = true;
+  settle();
+}
+
+void Membership::take_order(birth::Order order, std::string admin) {
+  order_ = std::max(order_, order);
+  known_.first_admin = std::move(admin);
   settle();
 }
 

@@ -21,8 +21,13 @@ namespace pawl::identity {
 std::string cluster_name(const birth::Record& record);
 bool is_cluster_name(std::string_view text);
 
-/// A node whose bootstrap is held starts no new cluster, but still joins one that others have started.
-enum class Bootstrap : std::uint8_t { Allowed, Held };
+/// When an empty node starts a new cluster. Until then it is held, but still joins one that others have
+/// started.
+enum class Bootstrap : std::uint8_t {
+  Allowed,         ///< at once, even if an earlier cluster calls
+  AfterListening,  ///< once it has listened for an earlier cluster, and none has called
+  AfterInit,       ///< the same, but only on an operator's order
+};
 
 class Membership {
  public:
@@ -39,10 +44,12 @@ class Membership {
   bool is_guest() const { return known_.record.stage == birth::Stage::Guest; }
   /// Whether this new folder still looks for a cluster.
   bool is_joining() const { return !known_.join.empty(); }
+  /// Whether the node belongs to no cluster yet, and was told with whom to start one.
+  bool could_found() const { return !is_joining() && !is_settled(known_.record); }
   /// Whether the node would start a new cluster, and may not yet.
-  bool is_held() const {
-    return bootstrap_ == Bootstrap::Held && !is_joining() && !is_settled(known_.record);
-  }
+  bool is_held() const;
+  bool lacks_order() const { return bootstrap_ == Bootstrap::AfterInit && order_ == birth::Order::None; }
+  birth::Order order() const { return order_; }
   /// Whether others have begun a cluster, and this folder cannot follow them: it may be a copy from the time
   /// of the birth, and another folder of that time may be lost.
   bool is_left_behind() const;
@@ -73,7 +80,12 @@ class Membership {
   void follow(const raft::Configuration& newest, raft::MembersSince settled);
   /// Another node of the cluster says who belongs to it for certain.
   void hear_members(const raft::MembersSince& told);
-  void allow_bootstrap();
+  void end_listening();
+  /// A forced order stays forced.
+  void take_order(birth::Order order, std::string admin);
+  void set_earlier_cluster(std::string name) { known_.earlier_cluster = std::move(name); }
+  void set_yielded_to(std::string name) { known_.yielded_to = std::move(name); }
+  void set_first_admin(std::string name) { known_.first_admin = std::move(name); }
   void set_source(std::string name) { known_.source = std::move(name); }
   void raise_level(FeatureLevel level) { known_.level = std::max(known_.level, level); }
 
@@ -86,6 +98,8 @@ class Membership {
 
   KnownCluster known_;
   Bootstrap bootstrap_;
+  bool has_listened_ = false;
+  birth::Order order_ = birth::Order::None;
   birth::Birth birth_;
   raft::MembersSince settled_;
   /// With the last word of each that the birth has heard.

@@ -138,6 +138,9 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
     to.set_members_since(greeting.members->since.value);
   }
   to.set_source(greeting.source);
+  to.set_order(static_cast<std::uint32_t>(greeting.order));
+  to.set_earlier_cluster(greeting.earlier_cluster);
+  to.set_first_admin(greeting.first_admin);
   const Levels& levels = greeting.levels;
   to.set_supported_level(levels.supported);
   to.set_directory_level(levels.directory);
@@ -224,6 +227,9 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
     return wrong("handshake: an address is too long");
   }
   if (from.further_groups() >= kGroupsMax) return wrong("handshake: too many groups");
+  if (from.order() > static_cast<std::uint32_t>(birth::Order::Forced) ||
+      from.first_admin().size() > kAddressBytesMax || from.first_admin().contains('\n'))
+    return wrong("handshake: invalid order to found a cluster");
   auto word = read_word(from.birth());
   if (!word) return std::unexpected(word.error());
   if (word->from.node != header.origin.sender) return wrong("handshake: node ID does not match the sender");
@@ -243,7 +249,10 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                     .levels = {.supported = from.supported_level(),
                                .directory = from.directory_level(),
                                .required = from.required_level()},
-                    .source = from.source()};
+                    .source = from.source(),
+                    .order = static_cast<birth::Order>(from.order()),
+                    .earlier_cluster = from.earlier_cluster(),
+                    .first_admin = from.first_admin()};
   if (greeting.levels.required > greeting.levels.directory ||
       greeting.levels.directory > greeting.levels.supported)
     return wrong("handshake: inconsistent feature levels");

@@ -97,8 +97,12 @@ struct Greeting {
   /// How many its cluster has, or is to have.
   std::uint64_t groups = 1;
   Levels levels{};
-  /// As identity::KnownCluster::source.
+  /// The texts are as in identity::KnownCluster.
   std::string source{};
+  /// These two are set only until its record is settled.
+  birth::Order order = birth::Order::None;
+  std::string earlier_cluster{};
+  std::string first_admin{};
   bool operator==(const Greeting&) const = default;
 };
 

@@ -113,6 +113,8 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_life(from.lineage.life);
   to.set_cache_room_bytes(from.cache_room_bytes);
   to.set_waiting(from.lineage.waiting);
+  to.set_awaits_init(from.lineage.awaits_init);
+  to.set_insecure(from.is_insecure);
   to.set_zone(from.zone);
   for (const node::ZoneReport& zone : from.zones) write_zone(zone, *to.add_zones());
   for (const RejectedPeer& peer : from.rejected_peers) {
@@ -180,6 +182,7 @@ std::string describe_order(const Order& order) {
                    return fmt::format("group move {} {} {}", it.group.value, it.from.value, it.to.value);
                  },
                  [](const node::SetReplicas& it) { return fmt::format("group replicas {}", it.count); },
+                 [](const Initialize& it) { return std::string(it.is_forced ? "init --force" : "init"); },
                  [](const FinalizeUpgrade&) { return std::string("upgrade finalize"); }},
       order);
 }

@@ -77,6 +77,8 @@ class Gateway {
  private:
   struct Worker;
 
+  /// Passes the caller on to `done` as require() does.
+  auth::Identified checked_by(Rule rule, auth::Identified done) const;
   StartStream watch_starter(client::WatchSpec spec);
 
   backup::Source* backups_ = nullptr;

@@ -20,6 +20,7 @@
 #include "real/api/spaces.h"
 #include "real/api/transactions.h"
 #include "real/api/users.h"
+#include "real/auth/edits.h"
 #include "real/backup/source.h"
 
 namespace pawl::real::api {
@@ -53,6 +54,7 @@ constexpr std::pair<std::string_view, std::string_view> kRoutes[] = {
     {"Elections.Resign", "POST /v1/elections/{name}:resign"},
     {"Elections.Observe", "GET /v1/elections/{name}:observe"},
     {"Cluster.Status", "GET /v1/cluster"},
+    {"Cluster.Init", "POST /v1/cluster:init"},
     {"Cluster.ChangeMembers", "POST /v1/cluster:change-members"},
     {"Cluster.TransferLeadership", "POST /v1/cluster:transfer-leadership"},
     {"Cluster.SetPriority", "POST /v1/cluster:set-priority"},
@@ -156,6 +158,18 @@ void serve_status(Gateway& gateway, const CallContext& context, MessagePtr reque
   });
 }
 
+void serve_init(Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
+  const bool is_user_name = auth::first_policy(context.certificate_name).has_value();
+  const Initialize order{.is_forced = static_cast<v1::InitRequest&>(*request).force(),
+                         .admin = is_user_name ? context.certificate_name : ""};
+  gateway.order(context, order, [order, respond = std::move(respond)](const Ordered& ordered) {
+    if (ordered.refusal) return respond(std::unexpected(wire::ApiError{*ordered.refusal, {}}));
+    auto reply = std::make_unique<v1::InitReply>();
+    reply->set_administrator(order.admin);
+    respond(std::move(reply));
+  });
+}
+
 Cancel serve_watch(Gateway& gateway, const CallContext& context, const Message& message,
                    std::shared_ptr<ReplySink> sink) {
   const auto& request = static_cast<const v1::WatchRequest&>(message);
@@ -201,6 +215,7 @@ UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
       {v1::CommitRequest::descriptor(), serve_commit},
       {v1::RollbackRequest::descriptor(), serve_rollback},
       {v1::StatusRequest::descriptor(), serve_status},
+      {v1::InitRequest::descriptor(), serve_init},
       {v1::RunScriptRequest::descriptor(), serve_script},
       {v1::ListSpacesRequest::descriptor(), serve_list_spaces},
       {v1::ActivityRequest::descriptor(), serve_activity},

@@ -139,6 +139,12 @@ class AuthCall : public std::enable_shared_from_this<AuthCall> {
       if (user_) status->set_user(user_->name);
       return respond_(std::move(status));
     }
+    if (method_ == "Disable" && gateway_.access().requires_certificates() &&
+        context_.certificate_name.empty())
+      return fail(
+          {ErrorCode::InvalidArgument,
+           "this would lock you out: without access control, the node serves only clients with a "
+           "certificate of its CA; repeat the command with one, or restart the nodes with --insecure"});
     auth::Editor editor(*policy);
     edit(editor);
     auto steps = editor.finish(context_.certificate_name);
@@ -169,11 +175,7 @@ class AuthCall : public std::enable_shared_from_this<AuthCall> {
   }
 
   void commit(std::vector<machine::Step> steps) {
-    const store::KeyCompare unchanged{.space = std::string(auth::kPolicySpace),
-                                      .start = std::string(1, '\0'),
-                                      .target = store::Target::UnchangedSince,
-                                      .number = static_cast<std::int64_t>(space_.timestamp)};
-    machine::Request request{{}, machine::Transaction{{store::condition(unchanged)}, std::move(steps)}};
+    machine::Request request = auth::policy_change(std::move(steps), space_.timestamp);
     gateway_.submit_unchecked(
         {std::move(request), node::WhenNotLeader::Forward},
         [self = shared_from_this()](const Answered& answered) { self->committed(answered.outcome); });

@@ -27,15 +27,18 @@ Identity rejection(const Credentials& credentials) {
 }  // namespace
 
 Credentials read_credentials(std::string_view authorization, std::string certificate_name) {
-  if (authorization.empty()) return {.certificate_name = std::move(certificate_name)};
+  Credentials given{.certificate_name = std::move(certificate_name)};
+  if (authorization.empty()) return given;
   const std::string scheme =
       absl::AsciiStrToLower(std::string(authorization.substr(0, authorization.find(' '))));
   std::string value(authorization.substr(scheme.size()));
   absl::StripAsciiWhitespace(&value);
-  if (scheme == "bearer") return {.secret = value};
-  std::string pair;
-  if (scheme != "basic" || !absl::Base64Unescape(value, &pair) || !pair.contains(':')) return {.secret = ""};
-  return {.user = pair.substr(0, pair.find(':')), .secret = pair.substr(pair.find(':') + 1)};
+  given.secret = scheme == "bearer" ? value : "";
+  if (std::string pair; scheme == "basic" && absl::Base64Unescape(value, &pair) && pair.contains(':')) {
+    given.user = pair.substr(0, pair.find(':'));
+    given.secret = pair.substr(pair.find(':') + 1);
+  }
+  return given;
 }
 
 Error policy_not_current() {
@@ -74,9 +77,20 @@ UserPtr Access::find_user(Login& login) const {
   return login.user_;
 }
 
+Identity Access::without_policy(const Login& login) const {
+  if (!requires_certificates_ || !login.credentials_.certificate_name.empty()) return nullptr;
+  return std::unexpected(
+      Error{ErrorCode::Unauthenticated,
+            "access control is off, so this node serves only clients with a certificate of its CA"});
+}
+
+void Access::identify_locally(const LoginPtr& login, const Identified& done) {
+  policy()->is_enabled ? authenticate(login, done) : done(without_policy(*login));
+}
+
 Identity Access::recall(Login& login) const {
   const std::lock_guard lock(mutex_);
-  if (!policy_->is_enabled) return nullptr;
+  if (!policy_->is_enabled) return without_policy(login);
   if (UserPtr user = find_user(login)) return user;
   return rejection(login.credentials_);
 }
@@ -109,7 +123,7 @@ void Access::authenticate(const LoginPtr& login, const Identified& done) {
 void Access::identify(const LoginPtr& login, Identified done) {
   std::unique_lock lock(mutex_);
   if (!login->is_busy_ && is_current()) {
-    const Identity identity = policy_->is_enabled ? find_user(*login) : nullptr;
+    const Identity identity = policy_->is_enabled ? find_user(*login) : without_policy(*login);
     if (!policy_->is_enabled || *identity) {
       lock.unlock();
       return done(identity);
@@ -123,8 +137,7 @@ void Access::identify(const LoginPtr& login, Identified done) {
 
 void Access::resolve(const LoginPtr& login) {
   if (!is_current()) return answer_waiting(login, std::unexpected(policy_not_current()));
-  if (!policy()->is_enabled) return answer_waiting(login, nullptr);
-  authenticate(login, [this, login](const Identity& identity) { answer_waiting(login, identity); });
+  identify_locally(login, [this, login](const Identity& identity) { answer_waiting(login, identity); });
 }
 
 void Access::answer_waiting(const LoginPtr& login, const Identity& identity) {
@@ -181,7 +194,8 @@ void Access::publish(std::shared_ptr<const Policy> policy, Instant valid_until) 
     const std::lock_guard lock(mutex_);
     policy_ = std::move(policy);
     valid_until_ = valid_until;
-    is_open_ = !policy_->is_enabled && valid_until == kNever;
+    is_enabled_ = policy_->is_enabled;
+    is_open_ = !needs_login() && valid_until == kNever;
     ++generation_;
   }
   if (changed_) changed_();

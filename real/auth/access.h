@@ -55,8 +55,13 @@ Error policy_not_current();
 
 class Access {
  public:
-  /// Access control is known to be off.
+  /// Call before the first publish(). While access control is off, callers then need a client certificate.
+  void require_certificates() { requires_certificates_ = true; }
+  bool requires_certificates() const { return requires_certificates_; }
+  /// Every caller is known to have every right.
   bool is_open() const { return is_open_; }
+  /// By the local policy, even if that is outdated.
+  bool needs_login() const { return requires_certificates_ || is_enabled_; }
   bool is_current() const;
   /// Changes whenever the policy does, or is confirmed or doubted anew.
   std::uint64_t generation() const { return generation_; }
@@ -67,6 +72,8 @@ class Access {
   void identify(const LoginPtr& login, Identified done);
   /// Checks the credentials against the local policy, even if that is disabled or outdated.
   void authenticate(const LoginPtr& login, const Identified& done);
+  /// As identify() with the local policy, even if that is outdated.
+  void identify_locally(const LoginPtr& login, const Identified& done);
   /// As identify() with the local policy, for a login whose password, if any, has been verified.
   Identity recall(Login& login) const;
   /// Decides, logs a denial, and scopes the idempotency key.
@@ -94,9 +101,13 @@ class Access {
   /// Requires the mutex. Null if the credentials are wrong or need Argon2.
   UserPtr find_user(Login& login) const;
   UserPtr match(const Login& login) const;
+  /// Who the caller is while access control is off.
+  Identity without_policy(const Login& login) const;
   void resolve(const LoginPtr& login);
   void answer_waiting(const LoginPtr& login, const Identity& identity);
 
+  std::atomic<bool> requires_certificates_ = false;
+  std::atomic<bool> is_enabled_ = false;
   std::atomic<bool> is_open_ = true;
   std::atomic<Instant> valid_until_ = kNever;
   std::atomic<std::uint64_t> generation_ = 1;

@@ -162,4 +162,23 @@ std::expected<std::vector<machine::Step>, Error> Editor::finish(const std::strin
   return steps;
 }
 
+machine::Request policy_change(std::vector<machine::Step> steps, std::uint64_t timestamp) {
+  const store::KeyCompare unchanged{.space = std::string(kPolicySpace),
+                                    .start = std::string(1, '\0'),
+                                    .target = store::Target::UnchangedSince,
+                                    .number = static_cast<std::int64_t>(timestamp)};
+  return {{}, machine::Transaction{{store::condition(unchanged)}, std::move(steps)}};
+}
+
+std::expected<machine::Request, Error> first_policy(const std::string& admin) {
+  const Policy empty = derive_policy({}, 0);
+  Editor editor(empty);
+  editor.add_user(admin);
+  editor.grant_role(admin, kAdminRole);
+  editor.set_enabled(true);
+  auto steps = editor.finish(admin);
+  if (!steps) return std::unexpected(steps.error());
+  return policy_change(*std::move(steps), 1);
+}
+
 }  // namespace pawl::real::auth

@@ -42,4 +42,10 @@ class Editor {
   std::optional<Error> error_;
 };
 
+/// Writes `steps` if the policy has not changed since `timestamp`.
+machine::Request policy_change(std::vector<machine::Step> steps, std::uint64_t timestamp);
+
+/// Gives a cluster that has never had a policy an administrator of this name, and turns access control on.
+std::expected<machine::Request, Error> first_policy(const std::string& admin);
+
 }  // namespace pawl::real::auth

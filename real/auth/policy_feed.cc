@@ -7,6 +7,7 @@
 
 #include "core/machine/store/key_table.h"
 #include "core/node/command.h"
+#include "real/auth/edits.h"
 #include "real/base/clock.h"
 
 namespace pawl::real::auth {
@@ -49,9 +50,11 @@ LogIndex last_unapplied_enable(const raft::Raft& raft) {
 
 }  // namespace
 
-PolicyFeed::PolicyFeed(Host& host, Access& access, const std::string& data_directory, const Log& log)
+PolicyFeed::PolicyFeed(Host& host, Access& access, const identity::KnownCluster& known,
+                       const std::string& data_directory, const Log& log)
     : host_(host),
       access_(access),
+      known_(known),
       log_(log),
       policy_(std::make_shared<const Policy>(Policy{.is_enabled = true})),
       unapplied_enable_(last_unapplied_enable(host.raft())) {
@@ -109,9 +112,25 @@ void PolicyFeed::before_step() {
   if (is_current_ && !access_.is_current()) after_step(read_monotonic());
 }
 
+bool PolicyFeed::lacks_first_admin() const {
+  return !known_.first_admin.empty() && !host_.group(kFirstGroup).machine().keys().has_space(kPolicySpace);
+}
+
+/// Every node proposes it, because the leader may be of a release that does not. The first proposal wins.
+void PolicyFeed::propose_first_admin(Instant now) {
+  if (now < next_proposal_ || !has_caught_up(host_)) return;
+  next_proposal_ = now + kProbeTimeout;
+  if (auto request = first_policy(known_.first_admin))
+    host_.submit(*std::move(request), node::WhenNotLeader::Forward, now + kProbeInterval, nullptr,
+                 [](const Answered&) {});
+}
+
 void PolicyFeed::after_step(Instant now) {
   const bool has_changed = reload();
-  if (policy_->is_enabled) {
+  if (lacks_first_admin()) {
+    valid_until_ = {};
+    propose_first_admin(now);
+  } else if (policy_->is_enabled) {
     if (valid_until_ == kNever) valid_until_ = has_caught_up(host_) ? now + kPolicyLease : now;
     if (is_confirmed()) valid_until_ = std::max(valid_until_, confirmation_->at + kPolicyLease);
   } else if (valid_until_ != kNever) {

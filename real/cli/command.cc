@@ -58,6 +58,7 @@ struct Arguments {
   bool clock = false;
   bool create = false;
   bool in_memory = false;
+  bool force = false;
   bool ephemeral = false;
   /// What stands behind --.
   std::vector<std::string> program;
@@ -87,6 +88,10 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     const bool has_parameters = usage.verb == Verb::Create || alters;
     if ((word == "--cycle" && has_parameters) || (word == "--no-cycle" && alters)) {
       sorted.cycle = word == "--cycle";
+      continue;
+    }
+    if (word == "--force" && usage.verb == Verb::Init) {
+      sorted.force = true;
       continue;
     }
     if (word == "--clock" && usage.verb == Verb::Create) {
@@ -216,6 +221,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Etcd:
     case Verb::Backup:
     case Verb::Status:
+    case Verb::Init:
     case Verb::Store:
     case Verb::Watch:
     case Verb::Access:
@@ -236,6 +242,7 @@ std::optional<std::expected<MemberCommand, std::string>> read_admin_words(Verb v
     case Verb::Group: return read_group_words(arguments.plain);
     case Verb::Leader: return read_leader_words(arguments.plain, arguments.to);
     case Verb::Health: return read_health_words(arguments.plain, arguments.zone);
+    case Verb::Init: return MemberCommand{.address = {}, .is_forced = arguments.force};
     case Verb::Upgrade: return read_upgrade_words(arguments.plain);
     default: return std::nullopt;
   }

@@ -44,6 +44,7 @@ enum class Verb : std::uint8_t {
   Health,
   Top,
   Upgrade,
+  Init,
   Inspect,
   Backup,
   VerifyBackup,

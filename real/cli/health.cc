@@ -120,6 +120,12 @@ std::vector<std::string> health_warnings(const Survey& survey) {
         warnings.push_back(
             fmt::format("node {} refuses writes to keys: {}", id,
                         limit.name() == kDiskQuotaLimit ? kDiskQuotaReached : kMemoryQuotaReached));
+  for (const auto& [id, node] : survey.nodes)
+    if (node.status.insecure())
+      warnings.push_back(
+          fmt::format("node {} runs with --insecure: without TLS and access control, anyone who reaches it "
+                      "has every right",
+                      id));
   std::uint64_t oldest_hold_ms = 0;
   for (const auto& [id, node] : survey.nodes)
     oldest_hold_ms = std::max(oldest_hold_ms, node.status.oldest_hold_ms());

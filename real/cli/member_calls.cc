@@ -8,12 +8,12 @@
 #include <future>
 #include <map>
 
+#include "core/wire/api.h"
 #include "real/cli/discovery.h"
 #include "real/grpc/channel.h"
 #include "real/grpc/credentials.h"
 
 namespace pawl::real::cli {
-namespace {
 
 using google::protobuf::Message;
 
@@ -28,6 +28,8 @@ std::expected<void, Error> call_member(const Route& route, Duration timeout, con
   stub.UnaryCall(&context, method, grpc::StubOptions(), &request, &reply,
                  [finished](const grpc::Status& status) { finished->set_value(status); });
   const grpc::Status status = finished->get_future().get();
+  if (const auto details = wire::decode_status_details(status.error_details()))
+    return std::unexpected(details->error);
   switch (status.error_code()) {
     case grpc::OK: return {};
     case grpc::UNAUTHENTICATED:
@@ -39,8 +41,6 @@ std::expected<void, Error> call_member(const Route& route, Duration timeout, con
     default: return std::unexpected(Error{ErrorCode::NotLeader, status.error_message()});
   }
 }
-
-}  // namespace
 
 void call_each_member(const Flags& flags, const std::string& method, const Message& request, Message& reply,
                       const MemberResult& take) {

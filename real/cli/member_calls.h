@@ -10,8 +10,14 @@
 
 #include "core/base/error.h"
 #include "real/cli/flags.h"
+#include "real/cli/status.h"
 
 namespace pawl::real::cli {
+
+/// `method` is a gRPC path.
+std::expected<void, Error> call_member(const Route& route, Duration timeout, const std::string& method,
+                                       const google::protobuf::Message& request,
+                                       google::protobuf::Message& reply);
 
 using MemberResult = std::function<void(std::uint64_t node, const std::expected<void, Error>&)>;
 

@@ -37,6 +37,8 @@ struct MemberCommand {
   /// `health`: the nodes that are to be stopped.
   std::set<std::uint64_t> to_stop{};
   std::string zone_to_stop{};
+  /// `init --force`.
+  bool is_forced = false;
 };
 
 /// Reads the words behind `member`. The error says what to write instead.

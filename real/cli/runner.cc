@@ -28,6 +28,7 @@
 #include "real/cli/health.h"
 #include "real/cli/help.h"
 #include "real/cli/import_command.h"
+#include "real/cli/init_command.h"
 #include "real/cli/members.h"
 #include "real/cli/name_kind.h"
 #include "real/cli/output.h"
@@ -50,6 +51,12 @@ namespace {
 Duration attempt_of(Duration lease) {
   return lease == Duration{} ? seconds(1)
                              : std::clamp(nanoseconds(lease.ns / 8), milliseconds(50), seconds(1));
+}
+
+int write_answer(const MemberAnswer& answer, Format format) {
+  if (answer.exit_code == 0 || format == Format::Json) return write_out(answer.text, answer.exit_code);
+  write_error(answer.text);
+  return answer.exit_code;
 }
 
 machine::Operation lock_operation(const Command& command) {
@@ -121,6 +128,7 @@ int Runner::dispatch(const Command& command) {
     case Verb::Commit:
     case Verb::Rollback: return run_transaction_command(command);
     case Verb::Status: return run_status();
+    case Verb::Init: return write_answer(run_init(flags_, command.member.is_forced), flags_.format);
     case Verb::Health: return run_survey(command);
     case Verb::Upgrade:
       return command.member.action == MemberAction::List ? run_survey(command) : run_members(command);
@@ -235,10 +243,7 @@ int Runner::run_groups() {
 }
 
 int Runner::run_members(const Command& command) {
-  const MemberAnswer answer = manage_members(flags_, command.member);
-  if (answer.exit_code == 0 || flags_.format == Format::Json) return write_out(answer.text, answer.exit_code);
-  write_error(answer.text);
-  return answer.exit_code;
+  return write_answer(manage_members(flags_, command.member), flags_.format);
 }
 
 /// Folders are read by the program that writes them; this one would only start slower for it.

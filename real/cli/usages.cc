@@ -9,7 +9,7 @@
 namespace pawl::real::cli {
 namespace {
 
-constexpr std::array<Usage, 42> kUsages{{
+constexpr std::array<Usage, 43> kUsages{{
     {Verb::ListSpaces, "list-spaces", "[PREFIX]",
      "list the named spaces in which you have any right, or those that start with PREFIX"},
     {Verb::Create, "create-sequence",
@@ -86,6 +86,10 @@ constexpr std::array<Usage, 42> kUsages{{
     {Verb::Access, "role", "list | add|delete NAME | grant|revoke NAME RIGHTS PREFIX [--space SPACE]",
      "manage roles; RIGHTS is a list from read,write,allocate,lock,admin,backup"},
     {Verb::Access, "auth", "status|enable|disable", "show or switch access control"},
+    {Verb::Init, "init", "[--force]",
+     "create a cluster, once, from nodes with empty data directories; with TLS, the user of the client "
+     "certificate becomes its administrator. --force goes on although a node has heard another cluster, and "
+     "lets a restored node that has yielded serve again"},
     {Verb::Health, "health", "[ID ...] [--zone NAME]",
      "show whether every group serves and which nodes can be stopped; exits with 0 if the cluster is healthy "
      "or, with IDs or a zone, if those nodes can be stopped together"},

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <filesystem>
 #include <map>
@@ -28,6 +29,15 @@ constexpr const char* kDirectory = ".";
 constexpr const char* kConstantFile = "rows/IDENTITY";
 /// A new segment is synced and renamed after it is written, which advances only its change time.
 constexpr std::int64_t kRenameDelayNs = 10'000'000'000;
+
+/// What doubt_place() records. Anything else stands for Provenance::Copied.
+struct Doubt {
+  Provenance provenance;
+  const char* name;
+};
+constexpr auto kDoubts = std::to_array<Doubt>({{Provenance::Overwritten, "overwritten"},
+                                               {Provenance::Fresh, "fresh"},
+                                               {Provenance::Touched, "touched"}});
 
 struct FileStamp {
   /// "INODE/BIRTH-TIME"; empty if there is no such file.
@@ -85,21 +95,30 @@ class RecordedMarks {
 };
 
 Provenance provenance_by_inodes(const Folder& folder, const RecordedMarks& recorded) {
-  if (recorded.text("overwritten") == "yes") return Provenance::Overwritten;
-  if (recorded.text(kFile).empty()) return Provenance::Copied;
+  if (recorded.text(kFile).empty()) {
+    const auto is_recorded = [&](const Doubt& it) { return recorded.text(it.name) == "yes"; };
+    const auto found = std::ranges::find_if(kDoubts, is_recorded);
+    return found == kDoubts.end() ? Provenance::Copied : found->provenance;
+  }
   const auto is_same = [&](const std::string& name) {
     return stamp_of(folder, name).mark == recorded.text(name);
   };
-  // Inode numbers alone do not prove a restore: some file systems renumber their files at each mount.
+  const Provenance copy = recorded.text("fresh") == "yes" ? Provenance::Fresh : Provenance::Copied;
   if (!recorded.text(kFile).ends_with(stamp_of(folder, kFile).birth))
-    return is_same(kDirectory) || is_same(kLock) ? Provenance::Overwritten : Provenance::Copied;
+    return is_same(kDirectory) || is_same(kLock) ? Provenance::Overwritten : copy;
+  Provenance found = Provenance::Original;
+  std::vector<std::string> names = journal_files(folder);
   // Segments come and go while the node runs, and their names are never reused.
-  const auto is_replaced = [&](const std::string& name) {
-    return !recorded.text(name).empty() && !is_same(name);
-  };
-  const bool is_intact =
-      is_same(kFile) && is_same(kLock) && std::ranges::none_of(journal_files(folder), is_replaced);
-  return is_intact ? Provenance::Original : Provenance::Copied;
+  std::erase_if(names, [&](const std::string& name) { return recorded.text(name).empty(); });
+  names.insert(names.end(), {kFile, kLock});
+  for (const std::string& name : names) {
+    if (is_same(name)) continue;
+    // Inode numbers alone do not prove a copy: some file systems renumber their files at each mount.
+    const std::string birth = stamp_of(folder, name).birth;
+    if (birth.empty() || !recorded.text(name).ends_with(birth)) return copy;
+    found = Provenance::Touched;
+  }
+  return found;
 }
 
 /// A write sets both times alike. A copy can restore the modification time, but never the change time.
@@ -112,17 +131,17 @@ bool was_touched(const Folder& folder, const std::string& name, const RecordedMa
 }
 
 Provenance provenance_by_times(const Folder& folder, const RecordedMarks& recorded) {
+  const FileStamp constant = stamp_of(folder, kConstantFile);
+  const auto modified = recorded.number(fmt::format("mtime:{}", kConstantFile));
+  if (modified && !constant.mark.empty() && constant.modified_ns != *modified) return Provenance::Copied;
   // Change times are not needed after a graceful shutdown, so chown and chmod do not count then.
   const bool is_stopped = recorded.text("state") == "stopped";
   for (const std::string& name : journal_files(folder)) {
-    if (is_stopped ? stamp_of(folder, name).modified_ns < recorded.number("mtime:" + name).value_or(0)
-                   : was_touched(folder, name, recorded))
-      return Provenance::Touched;
+    if (is_stopped && stamp_of(folder, name).modified_ns < recorded.number("mtime:" + name).value_or(0))
+      return Provenance::Copied;
+    if (!is_stopped && was_touched(folder, name, recorded)) return Provenance::Touched;
   }
-  const FileStamp constant = stamp_of(folder, kConstantFile);
-  const auto modified = recorded.number(fmt::format("mtime:{}", kConstantFile));
-  const bool is_rewritten = modified && !constant.mark.empty() && constant.modified_ns != *modified;
-  return is_rewritten ? Provenance::Touched : Provenance::Original;
+  return Provenance::Original;
 }
 
 /// Plain `cp` over a segment looks like a write of the node's own.
@@ -143,20 +162,22 @@ Provenance provenance_of(const Folder& folder) {
   if (!*text) return Provenance::Original;
   const RecordedMarks recorded(**text);
   const Provenance by_inodes = provenance_by_inodes(folder, recorded);
-  if (by_inodes != Provenance::Original) return by_inodes;
-  return has_older_journal(folder, recorded) ? Provenance::Overwritten
-                                             : provenance_by_times(folder, recorded);
+  if (by_inodes > Provenance::Touched) return by_inodes;
+  if (has_older_journal(folder, recorded)) return Provenance::Overwritten;
+  return std::max(by_inodes, provenance_by_times(folder, recorded));
 }
 
 std::expected<void, Failure> doubt_place(const Folder& folder, Provenance provenance) {
-  // `pawld recover` must still see the restore if the check with the other members never finishes.
-  const bool is_overwritten = provenance == Provenance::Overwritten;
-  return folder.write(kFile, is_overwritten ? "in question\noverwritten yes\n" : "in question\n");
+  // The next start, and `pawld recover`, must still see what was found if the check never finishes.
+  const auto found = std::ranges::find(kDoubts, provenance, &Doubt::provenance);
+  return folder.write(
+      kFile, found == kDoubts.end() ? "in question\n" : fmt::format("in question\n{} yes\n", found->name));
 }
 
 std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state) {
   if (folder.is_in_memory()) return {};
-  std::string text = fmt::format("state {}\n", state == MarkedAs::Stopped ? "stopped" : "running");
+  std::string text = fmt::format("state {}\n", state == MarkedAs::Running ? "running" : "stopped");
+  if (state == MarkedAs::Fresh) text += "fresh yes\n";
   for (const char* name : {kDirectory, kLock})
     if (const FileStamp file = stamp_of(folder, name); !file.mark.empty())
       text += fmt::format("{} {}\n", name, file.mark);

@@ -13,10 +13,12 @@
 
 namespace pawl::real {
 
+/// In the order of the evidence for a copy that lacks writes.
 enum class Provenance : std::uint8_t {
   Original,     ///< also a directory without marks, which an earlier version used last
-  Touched,      ///< another program changed its files; that may have been only chown or chmod
-  Copied,       ///< a copy in another directory, or one whose check with the other members did not finish
+  Touched,      ///< its files have new change times or inode numbers, as after chown, chmod or a mount
+  Fresh,        ///< a copy of what an offline command wrote, before any node started on it
+  Copied,       ///< a copy, or a directory whose check with the other members did not finish
   Overwritten,  ///< a copy was restored into the directory that the node used
 };
 
@@ -26,9 +28,10 @@ inline bool has_moved(const Folder& folder) { return provenance_of(folder) != Pr
 
 /// The folder is in question until mark_place: also the next start has to ask, whatever the files show.
 /// Error: kExitCannotCreate.
-std::expected<void, Failure> doubt_place(const Folder& folder, Provenance provenance = Provenance::Copied);
+std::expected<void, Failure> doubt_place(const Folder& folder, Provenance provenance);
 
-enum class MarkedAs : std::uint8_t { Running, Stopped };
+/// Fresh: by an offline command, for a node to start on.
+enum class MarkedAs : std::uint8_t { Running, Stopped, Fresh };
 
 /// The folder holds all that its node has promised: from now on it belongs here. Error: kExitCannotCreate.
 std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state = MarkedAs::Running);

@@ -19,6 +19,15 @@ std::string advertised(const std::optional<Address>& configured, const std::opti
   return text_of(address);
 }
 
+std::vector<std::string> own_hosts(const Config& config, const AddressBook& members) {
+  std::vector<std::string> hosts = config.allowed_hosts;
+  for (const auto& [node, address] : members) hosts.push_back(address.host);
+  for (const auto& address :
+       {config.rest, config.etcd, config.advertised_grpc, config.advertised_resp, config.advertised_etcd})
+    if (address) hosts.push_back(address->host);
+  return hosts;
+}
+
 }  // namespace
 
 std::expected<void, Failure> ClientPorts::listen(boost::asio::io_context& node_loop,
@@ -70,8 +79,9 @@ void ClientPorts::attach(Host& host) {
   host.add(*this);
 }
 
-void ClientPorts::apply_settings() {
-  const EdgeSettings settings = edge_settings(config_, tls_, memory_);
+void ClientPorts::apply_settings(const AddressBook& members) {
+  EdgeSettings settings = edge_settings(config_, tls_, memory_);
+  settings.rest.own_hosts = settings.etcd.http.own_hosts = own_hosts(config_, members);
   memory_->requests.limit = memory_->responses.limit = settings.total_bytes_max;
   gateway_->change(settings.gateway);
   if (resp_) resp_->change(settings.resp);

@@ -37,7 +37,7 @@ class ClientPorts final : public TurnHook {
   /// Where each port that is on listens, by the name of its flag.
   const std::map<std::string, std::string>& endpoints() const { return endpoints_; }
   /// Also call it after the configuration has changed.
-  void apply_settings();
+  void apply_settings(const AddressBook& members);
   /// Lets clients in.
   void serve(Host& host, const ReclaimSpace& reclaim_space);
   /// gRPC's health service says NOT_SERVING.

@@ -14,7 +14,7 @@
 namespace pawl::real {
 
 /// Whether the node must check with the other members before it votes. Call it before the store is opened.
-/// Errors: kExitData if a backup was restored over the only member's directory, kExitCannotCreate.
+/// Errors: kExitData if the only member's directory is a copy, kExitCannotCreate.
 std::expected<bool, Failure> check_for_restore(const Folder& folder, Provenance provenance,
                                                const KnownCluster& known, Confirm confirm, const Log& log);
 

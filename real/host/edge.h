@@ -112,6 +112,8 @@ struct Lineage {
   std::uint64_t life = 0;
   /// What it waits for before it is a member, for people; empty: it is one.
   std::string waiting;
+  /// As Acquaintances::awaits_init.
+  bool awaits_init = false;
   FeatureLevel directory_level = kBaseLevel;
 };
 
@@ -153,6 +155,7 @@ struct NodeStatus {
   /// This node's --zone.
   std::string zone{};
   std::vector<node::ZoneReport> zones{};
+  bool is_insecure = false;
 };
 
 inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {

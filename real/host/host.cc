@@ -197,6 +197,7 @@ Ordered Host::obey(const Order& order) {
                              reachable_nodes(raft(), settings_.self, *mail_));
   if (!decision.refusal && std::holds_alternative<FinalizeUpgrade>(order))
     decision.refusal = mail_->begin_finalization();
+  if (const auto* init = std::get_if<Initialize>(&order)) decision.refusal = mail_->initialize(*init);
   if (decision.input) inputs_.push_back(*std::move(decision.input));
   ordered.refusal = std::move(decision.refusal);
   return ordered;

@@ -23,6 +23,8 @@ struct HostSettings {
   std::function<void()> folder_is_current = nullptr;
   /// Its state after this entry was not that of the others. Returns why the node ends.
   std::function<Failure(LogIndex)> outvoted;
+  /// The node runs with --insecure.
+  bool is_insecure = false;
   /// Whether as leader it takes in by itself a member that has lost its folder.
   bool readmits = true;
   /// For the states of members that are behind, beside clients (state_rate.h); 0: no limit.

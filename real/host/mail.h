@@ -39,6 +39,8 @@ class Mail {
   virtual bool delays_serving() const = 0;
   virtual std::uint64_t refused_count() const = 0;
   virtual std::vector<RejectedPeer> rejected_peers() const = 0;
+  /// Returns why the node does not take the order.
+  virtual std::optional<Error> initialize(const Initialize& order) = 0;
   /// See core/identity/finalization.cc. Returns why finalization cannot begin.
   virtual std::optional<Error> begin_finalization() = 0;
   virtual std::optional<raft::Configuration> continue_finalization() = 0;

@@ -133,6 +133,7 @@ NodeStatus node_status(const node::Node& node, const node::Options& options, con
                               .zone = std::string(node.placement().zone_of(id))});
   }
   status.zone = options.zone;
+  status.is_insecure = settings.is_insecure;
   add_zones(node.placement(), status);
   status.lineage = mail.lineage();
   status.suspensions = suspensions_in(node);

@@ -170,7 +170,7 @@ Decision place(const PlaceOrder& order, const node::Node& node) {
 Decision decide(const Order& order, const node::Node& node, const AddressBook& addresses,
                 const std::vector<Guest>& guests, const std::vector<NodeId>& reachable) {
   const raft::Raft& raft = node.group(kFirstGroup).raft();
-  if (!raft.is_leader())
+  if (!raft.is_leader() && !std::holds_alternative<Initialize>(order))
     return refuse(ErrorCode::NotLeader,
                   "this node is not the leader; only the leader can change the membership");
   return std::visit(
@@ -180,6 +180,7 @@ Decision decide(const Order& order, const node::Node& node, const AddressBook& a
                    return change(it, raft, addresses, guests);
                  },
                  [](const FinalizeUpgrade&) { return Decision{}; },
+                 [](const Initialize&) { return Decision{}; },
                  [&](const node::HandOver& it) { return hand_over(it, raft, node.placement()); },
                  [&](const auto& it) { return place(it, node); }},
       order);

@@ -30,9 +30,16 @@ using identity::Guest;
 /// See core/identity/finalization.cc.
 struct FinalizeUpgrade {};
 
+/// See core/identity/founding.cc.
+struct Initialize {
+  bool is_forced = false;
+  /// The user of the caller's certificate; empty if there is none.
+  std::string admin{};
+};
+
 /// HandOver names a node here, not a member.
 using Order = std::variant<node::MemberOrder, node::HandOver, node::SetPriority, node::MoveGroup,
-                           node::SetReplicas, FinalizeUpgrade>;
+                           node::SetReplicas, FinalizeUpgrade, Initialize>;
 
 struct Decision {
   /// For the node's next step. There may be one although the order is refused: then the way is made free for

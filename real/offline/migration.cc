@@ -161,7 +161,7 @@ std::expected<void, Failure> write_member_directories(const std::string& parent,
     if (!folder) return std::unexpected(folder.error());
     auto done = folder->write("members", write_members_file(known));
     if (done) done = Store::fill(*folder, std::vector<Store::State>(1, state));
-    if (done) done = mark_place(*folder, MarkedAs::Stopped);
+    if (done) done = mark_place(*folder, MarkedAs::Fresh);
     if (!done) return done;
   }
   return {};
@@ -206,6 +206,8 @@ std::expected<std::string, Failure> migrate_in_place(const std::vector<std::stri
   for (Folder& directory : *directories) {
     const FeatureLevel before = directory.level();
     auto done = act_as_owner_of(directory.path());
+    // Before the format, so that a repeated run does not skip it. A copy stays a copy.
+    if (done && before < kOldestLevel && !has_moved(directory)) done = mark_place(directory, MarkedAs::Fresh);
     if (done) done = directory.raise_level(kOldestLevel);
     // An interrupted run may have renamed the file without a sync.
     if (done) done = sync_folder(directory.path(), kExitCannotCreate);

@@ -111,7 +111,7 @@ std::expected<void, Failure> fill_directory(Recovered& recovered, const std::str
   std::vector<Store::State> states;
   for (recovery::GroupState& it : recovered.states) states.push_back({it.last, it.time, std::move(it.rows)});
   if (done) done = Store::fill(*folder, std::move(states), configurations, load);
-  if (done) done = mark_place(*folder, MarkedAs::Stopped);
+  if (done) done = mark_place(*folder, MarkedAs::Fresh);
   if (done) done = mark_finished(into);
   return done;
 }

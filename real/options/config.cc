@@ -10,7 +10,9 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cstdlib>
 #include <cstring>
+#include <ranges>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -23,6 +25,7 @@
 #include "real/base/text_file.h"
 #include "real/options/config.pb.h"
 #include "real/options/dev_options.h"
+#include "real/options/exposure.h"
 #include "real/options/flags.h"
 #include "real/options/help.h"
 #include "real/options/storage_options.h"
@@ -177,6 +180,14 @@ std::expected<LogFormat, std::string> parse_log_format(const ConfigFile& given) 
       fmt::format("--log-format: invalid value '{}'; use text or json", given.log_format()));
 }
 
+std::expected<bool, std::string> read_insecure(const ConfigFile& given) {
+  const char* variable = std::getenv(kInsecureVariable);
+  const std::string_view value = variable == nullptr ? "" : variable;
+  if (given.has_insecure()) return given.insecure();
+  if (value.empty() || value == "0" || value == "1") return value == "1";
+  return std::unexpected(fmt::format("{}: invalid value '{}'; use 1 or 0", kInsecureVariable, value));
+}
+
 /// The texts together mean a configuration, or they do not.
 std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbers& defaults) {
   Config config;
@@ -215,8 +226,6 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
     return std::unexpected(
         fmt::format("--zone: must have 1 to {} letters, digits and . _ -", node::kZoneBytesMax));
   config.forces_addresses = given.force_addresses();
-  // No cluster counts a node whose port is chosen at its start.
-  config.forces_bootstrap = given.force_bootstrap() || config.peer.port == 0;
   config.may_begin_alone = given.alone() || (!given.has_id() && is_loopback(config.peer));
 
   auto grpc = parse_edge("grpc", given.has_grpc() ? given.grpc() : kDefaultGrpcAddress);
@@ -282,6 +291,19 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   auto tls = read_tls_options(given);
   if (!tls) return std::unexpected(tls.error());
   config.tls = *std::move(tls);
+  // No cluster counts a node whose port is chosen at its start.
+  config.forces_bootstrap = given.force_bootstrap() || (config.peer.port == 0 && is_on_loopback(config));
+  const auto is_insecure = read_insecure(given);
+  if (!is_insecure) return std::unexpected(is_insecure.error());
+  config.is_insecure = *is_insecure;
+  for (const std::string& hosts : given.allow_host()) {
+    for (const auto part : std::views::split(hosts, ',')) {
+      const std::string& host = config.allowed_hosts.emplace_back(part.begin(), part.end());
+      if (host.empty() || host.find_first_of(":/* ") != std::string::npos)
+        return std::unexpected(
+            fmt::format("--allow-host: '{}' is not a host name; give it without a port", host));
+    }
+  }
   return config;
 }
 

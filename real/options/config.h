@@ -38,6 +38,9 @@ enum class Readmit : std::uint8_t {
   Manual,  ///< a person, who removes and adds it
 };
 
+/// Stands for --insecure. Release 0.4.0 refuses that flag, but ignores this.
+inline constexpr const char* kInsecureVariable = "PAWLD_INSECURE";
+
 struct Config {
   /// The data folder. With StorageKind::Memory it is empty unless --data is given.
   std::string data = "./pawl-data";
@@ -68,7 +71,7 @@ struct Config {
   /// among members, or an address for them: that is how a wiped node looks whose later starts needed no more.
   bool may_begin_alone = true;
   bool forces_addresses = false;
-  /// A new cluster starts without listening for an earlier one (core/identity/listening.h).
+  /// As identity::Bootstrap::Allowed.
   bool forces_bootstrap = false;
   /// How many a new cluster is to have, if it was said.
   std::optional<std::uint64_t> groups;
@@ -82,6 +85,9 @@ struct Config {
   LogLevel log = LogLevel::Info;
   LogFormat log_format = LogFormat::Text;
   std::optional<tls::Options> tls;
+  /// See exposure.h.
+  bool is_insecure = false;
+  std::vector<std::string> allowed_hosts;
   Numbers numbers;
   /// --dev: a test server, which prints its endpoints when it is ready.
   bool is_dev = false;

@@ -55,7 +55,9 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
          fmt::format("{} HOST:PORT to advertise to clients [the --{} address, with this member's host in "
                      "place of a wildcard]",
                      title, port));
-  texts("members", "1=HOST:PORT,2=HOST:PORT,...: initial members for bootstrapping a new cluster");
+  texts("members",
+        "1=HOST:PORT,2=HOST:PORT,...: initial members of a new cluster; beyond loopback, `pawl init` creates "
+        "it");
   texts("join",
         "HOST:PORT,...: peer addresses of an existing cluster to join with an empty data directory; then run "
         "`pawl member add`");
@@ -68,15 +70,17 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
       "bootstrap a single-node cluster in an empty data directory, even with --id or --peer");
   app.add_flag_callback(
       "--force-bootstrap", [&to] { to.set_force_bootstrap(true); },
-      "bootstrap a new, empty cluster at once, even if members of an earlier cluster still call this node");
+      "for a cluster that is thrown away: bootstrap whenever the data directory is empty, without `pawl "
+      "init` "
+      "and even if members of an earlier cluster call this node");
   text("readmit",
        "how a member that returns with an empty data directory is readmitted: auto (by the leader; a corrupt "
        "data directory is also set aside and rebuilt from peers) or manual (with `pawl member remove` and "
        "`pawl member add`) [auto]");
   text("confirm",
        "when a starting node checks its log against all other members before it votes: moved (if its data "
-       "directory was moved or restored), always (use if whole disks can be rolled back) or never (only if "
-       "no newer copy of the data has ever run) [moved]");
+       "directory was moved or restored), always (use if whole disks can be rolled back) or never (for one "
+       "start, if no newer copy of the data has ever run; a one-node cluster needs it after a move) [moved]");
   text("tls-cert", "this node's certificate (PEM); enables TLS on all ports; reloaded when it changes");
   text("tls-key", "private key of the certificate (PEM)");
   text("tls-ca", "CAs that sign node and client certificates (PEM)");
@@ -84,6 +88,14 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
        "to move a running cluster to TLS: allow (also accept plain text, and connect without TLS), then "
        "prefer (connect with TLS), then require [require]");
   text("tls-client-cert", "whether clients need a certificate: optional or require [optional]");
+  app.add_flag_callback(
+      "--insecure", [&to] { to.set_insecure(true); },
+      "let ports beyond loopback serve plain text, and clients without a certificate while access control is "
+      "off; also set by PAWLD_INSECURE=1");
+  texts("allow-host",
+        "NAME,...: further names in the Host header that the REST and etcd ports accept while they need no "
+        "login "
+        "[IP addresses, localhost, and the members' and advertised names]");
   text("log", "log level: debug, info, warn or error [info]");
   text("log-format", "log format: text, or json for one object per line [text]");
   app.add_option_function<std::uint64_t>(

@@ -39,7 +39,7 @@ constexpr auto kOptionSubjects = std::to_array<FlagSubject>({
      "--id --members --join --alone --cluster --groups --zone --force-addresses --force-bootstrap"},
     {"Ports", "--peer --grpc --resp --rest --etcd --http --advertise-grpc --advertise-resp --advertise-etcd"},
     {"Redis protocol", "--resp-mode --resp-create --resp-incr-keys"},
-    {"TLS", "--tls-cert --tls-key --tls-ca --tls-mode --tls-client-cert"},
+    {"Security", "--tls-cert --tls-key --tls-ca --tls-mode --tls-client-cert --insecure --allow-host"},
 });
 
 constexpr auto kLimitSubjects = std::to_array<FlagSubject>({

@@ -60,16 +60,29 @@ std::string birth_text(const identity::Membership& membership) {
   return fmt::format("bootstrap requires all initial members: waiting for {}", fmt::join(parts, ", "));
 }
 
-std::string former_peers_text(const identity::Listening& listening) {
+constexpr std::string_view kEarlierClusterAdvice =
+    "To keep its data, restart the empty nodes with --join, or use `pawld recover` or `pawld restore` if "
+    "that "
+    "cluster has lost its majority. To create an empty cluster anyway, run `pawl init --force`";
+
+std::string earlier_cluster_text(const identity::Acquaintances& others) {
   std::vector<std::string> callers;
-  for (const auto& [node, it] : listening.former_peers())
-    callers.push_back(fmt::format("node {} at {}", node.value, it.address));
+  for (const auto& [node, address] : others.former_peers())
+    callers.push_back(fmt::format("node {} at {}", node.value, address));
   return fmt::format(
-      "not bootstrapping an empty cluster, because cluster {} counts this node as a member and still runs "
-      "({}). To keep its data, restart this node with --join, or use `pawld recover` if that cluster has "
-      "lost "
-      "its majority. To start an empty cluster anyway, stop those nodes or restart with --force-bootstrap",
-      listening.former_peers().begin()->second.cluster, fmt::join(callers, ", "));
+      "not bootstrapping an empty cluster, because cluster {} has called this node as a member ({}). {}",
+      others.membership().known().earlier_cluster,
+      callers.empty() ? "before this node last started" : fmt::format("{}", fmt::join(callers, ", ")),
+      kEarlierClusterAdvice);
+}
+
+std::string init_text(const identity::Membership& membership) {
+  std::vector<NodeId> silent;
+  for (const auto& [node, reason] : membership.birth().awaited())
+    if (reason != birth::Birth::Reason::NotReady) silent.push_back(node);
+  return "the data directory is empty: run `pawl init` once to create a new cluster, or restore a backup if "
+         "there was one" +
+         (silent.empty() ? "" : "; " + birth_text(membership));
 }
 
 }  // namespace
@@ -112,11 +125,11 @@ std::string refusal_text(identity::Refusal refusal, const std::string& path, con
           "node again, start it with an empty data directory and --join",
           line.id.value, path);
     case TakenForMember:
-      return fmt::format(
-          "this node {} a single-node cluster, but another cluster lists it as a member, so both could issue "
-          "the same sequence values. If this node lost its data, start it with an empty data directory and "
-          "--join; if the other cluster is obsolete, stop its nodes and restart this one",
-          identity::has_begun(known.record) ? "bootstrapped" : "would bootstrap");
+      return "this node bootstrapped a single-node cluster, but another cluster lists it as a member, so "
+             "both could issue "
+             "the same sequence values. If this node lost its data, start it with an empty data directory "
+             "and "
+             "--join; if the other cluster is obsolete, stop its nodes and restart this one";
   }
   std::unreachable();
 }
@@ -149,8 +162,37 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word, const 
   std::unreachable();
 }
 
-std::string waiting_text(const identity::Membership& membership, const identity::Listening& listening) {
-  if (!listening.former_peers().empty()) return former_peers_text(listening);
+Error init_error(const identity::InitRefusal& refusal, const identity::Acquaintances& others) {
+  using enum identity::InitRefusal::Why;
+  const KnownCluster& known = others.membership().known();
+  const std::uint64_t node = refusal.node.value;
+  switch (refusal.why) {
+    case Exists:
+      return {ErrorCode::AlreadyExists, fmt::format("node {} belongs to a cluster, or is joining one", node)};
+    case MemberMissing:
+      return {ErrorCode::Overloaded,
+              fmt::format("node {} is not connected to node {}, or has other --members or --groups; a new "
+                          "cluster needs all its initial members",
+                          node, known.self.node.value)};
+    case InDoubt:
+      return {ErrorCode::InvalidArgument,
+              others.yields()
+                  ? fmt::format("node {} has yielded to cluster {}; once that cluster is gone for good, run "
+                                "`pawl init --force`",
+                                node, known.yielded_to)
+                  : fmt::format("an earlier cluster has called node {} as a member. {}", node,
+                                kEarlierClusterAdvice)};
+    case RivalRuns:
+      return {ErrorCode::InvalidArgument,
+              fmt::format("node {} yields to cluster {}, which still runs; stop one of the two for good",
+                          node, known.yielded_to)};
+  }
+  std::unreachable();
+}
+
+std::string waiting_text(const identity::Acquaintances& others) {
+  const identity::Membership& membership = others.membership();
+  if (others.is_held_by_earlier_cluster()) return earlier_cluster_text(others);
   if (membership.is_joining()) {
     std::vector<std::string> doors;
     for (const Address& door : membership.known().join) doors.push_back(text_of(door));
@@ -160,6 +202,7 @@ std::string waiting_text(const identity::Membership& membership, const identity:
   if (membership.is_left_behind())
     return "this data directory predates the cluster's bootstrap; if this persists while all other members "
            "are running, restart this node with an empty data directory";
+  if (membership.is_held() && membership.lacks_order()) return init_text(membership);
   if (membership.is_held() && membership.known().addresses.size() == 1)
     return "listening for an earlier cluster before the bootstrap";
   return membership.is_guest() ? guest_text(membership) : birth_text(membership);

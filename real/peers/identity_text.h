@@ -16,6 +16,8 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word,
                         const identity::KnownCluster& known);
 
 /// What the node waits for before it is a member; empty: it is one.
-std::string waiting_text(const identity::Membership& membership, const identity::Listening& listening);
+std::string waiting_text(const identity::Acquaintances& others);
+
+Error init_error(const identity::InitRefusal& refusal, const identity::Acquaintances& others);
 
 }  // namespace pawl::real

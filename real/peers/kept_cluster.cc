@@ -3,24 +3,49 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <ranges>
 
 #include "core/identity/membership.h"
 #include "real/base/random_choices.h"
 #include "real/disk/members_file.h"
+#include "real/options/exposure.h"
 #include "real/peers/identity_text.h"
 
 namespace pawl::real {
 namespace {
 
 constexpr const char* kFile = "members";
-/// Not a field of `members`, which an earlier release could then no longer read after a rollback.
-constexpr const char* kSourceFile = "source";
 
-/// Empty without a valid file. The other members then report the source again.
-std::string read_source(const Folder& folder) {
-  std::string name = read_file(folder.path_of(kSourceFile)).value_or(std::nullopt).value_or("");
-  if (name.ends_with('\n')) name.pop_back();
-  return identity::is_cluster_name(name) ? name : "";
+/// A text that has a file of its own. An earlier release could not read further fields of `members` after a
+/// rollback.
+struct NameFile {
+  const char* file;
+  std::string KnownCluster::* text;
+};
+constexpr auto kNameFiles = std::to_array<NameFile>({{"source", &KnownCluster::source},
+                                                     {"earlier-cluster", &KnownCluster::earlier_cluster},
+                                                     {"yielded-to", &KnownCluster::yielded_to},
+                                                     {"first-admin", &KnownCluster::first_admin}});
+
+std::expected<void, Failure> read_names(const Folder& folder, KnownCluster& known) {
+  for (const auto& [file, text] : kNameFiles) {
+    const auto read = read_file(folder.path_of(file));
+    if (!read) return std::unexpected(read.error());
+    known.*text = read->value_or("");
+    if ((known.*text).ends_with('\n')) (known.*text).pop_back();
+  }
+  // The other members then report the source again.
+  if (!identity::is_cluster_name(known.source)) known.source.clear();
+  return {};
+}
+
+identity::Bootstrap bootstrap_of(const Config& config, const KnownCluster& known) {
+  if (config.forces_bootstrap) return identity::Bootstrap::Allowed;
+  // A later start need not repeat --members.
+  const bool is_local =
+      is_on_loopback(config) && std::ranges::all_of(std::views::values(known.addresses), is_loopback);
+  return is_local ? identity::Bootstrap::AfterListening : identity::Bootstrap::AfterInit;
 }
 
 identity::CommandLine line_of(const Config& config) {
@@ -44,14 +69,14 @@ std::expected<KeptCluster, Failure> KeptCluster::open(Folder& folder, const Conf
     // A damaged file is that of no node.
     kept.known_ = read_members_file(*text).value_or(KnownCluster{});
     kept.known_.level = folder.level();
-    kept.known_.source = read_source(folder);
+    if (const auto read = read_names(folder, kept.known_); !read) return std::unexpected(read.error());
   }
   const auto known =
       folder.is_new() ? identity::first_start(kept.line_, std::max<std::uint64_t>(1, RandomChoices::fresh()))
                       : identity::later_start(kept.line_, kept.known_);
   if (!known) return std::unexpected(kept.failure_of(known.error()));
   kept.bootstrap_level_ = config.numbers.bootstrap_level;
-  if (config.forces_bootstrap) kept.bootstrap_ = identity::Bootstrap::Allowed;
+  kept.bootstrap_ = bootstrap_of(config, *known);
   identity::Membership membership(*known, kept.bootstrap_);
   // A single node that need not listen completes its bootstrap right here.
   if (membership.has_begun() && !identity::has_begun(known->record))
@@ -77,8 +102,9 @@ Failure KeptCluster::failure_of(identity::Refusal refusal) const {
 std::expected<void, Failure> KeptCluster::keep(const KnownCluster& known) {
   if (known == known_) return {};
   if (auto raised = folder_->raise_level(known.level); !raised) return raised;
-  if (known.source != known_.source)
-    if (auto written = folder_->write(kSourceFile, known.source + "\n"); !written) return written;
+  for (const auto& [file, text] : kNameFiles)
+    if (known.*text != known_.*text)
+      if (auto written = folder_->write(file, known.*text + "\n"); !written) return written;
   known_ = known;
   return write();
 }

@@ -42,7 +42,7 @@ class KeptCluster {
   Folder* folder_;
   identity::CommandLine line_;
   identity::KnownCluster known_;
-  identity::Bootstrap bootstrap_ = identity::Bootstrap::Held;
+  identity::Bootstrap bootstrap_ = identity::Bootstrap::AfterInit;
   FeatureLevel bootstrap_level_ = kBaseLevel;
 };
 

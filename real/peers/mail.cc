@@ -8,6 +8,7 @@
 #include "core/base/member_id.h"
 #include "real/base/clock.h"
 #include "real/disk/members_file.h"
+#include "real/peers/identity_text.h"
 #include "real/peers/peers.h"
 
 namespace pawl::real {
@@ -17,7 +18,23 @@ Lineage Peers::lineage() const {
           .incarnation = kept_.known().self.number,
           .life = life_,
           .waiting = yield_reason_.empty() ? logged_birth_ : yield_reason_,
+          .awaits_init = others_.awaits_init(),
           .directory_level = kept_.known().level};
+}
+
+std::optional<Error> Peers::initialize(const Initialize& order) {
+  if (others_.membership().could_found() && tls_ && !is_insecure_ && order.admin.empty())
+    return Error{ErrorCode::InvalidArgument,
+                 "with TLS, the caller becomes the administrator, so the command needs a client certificate "
+                 "(--tls-cert and --tls-key) whose common name is a valid user name"};
+  const bool is_new =
+      others_.membership().could_found() && others_.membership().order() == birth::Order::None;
+  if (const auto taken = others_.initialize(order.is_forced, order.admin); !taken)
+    return init_error(taken.error(), others_);
+  if (is_new)
+    log_.info("an operator has ordered a new cluster forced={} admin={}", order.is_forced, order.admin);
+  do_what_follows();
+  return std::nullopt;
 }
 
 std::optional<Error> Peers::begin_finalization() {

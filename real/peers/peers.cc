@@ -42,12 +42,13 @@ Peers::Peers(boost::asio::io_context& loop, const HostSettings& settings,
       host_(host),
       failed_(std::move(failed)),
       life_(settings.life),
+      is_insecure_(settings.is_insecure),
       others_(kept.membership(), own_greeting(settings), kept.line().groups),
       listening_timer_(loop),
       resolver_(loop,
                 [this](const std::string& name, std::set<std::string> numbers) {
                   others_.resolved(name, std::move(numbers));
-                  log_rivals();
+                  do_what_follows();
                 }),
       has_begun_(others_.membership().has_begun()) {}
 
@@ -60,6 +61,7 @@ Peers::~Peers() {
 void Peers::start() {
   others_.bootstrap_at(kept_.bootstrap_level());
   others_.require_level(host_.highest_level());
+  time_listening();
   do_what_follows();
   for (const Address& door : kept_.known().join) doors_.push_back(open_link(kNobody, door));
   acceptor_.start();
@@ -178,7 +180,6 @@ void Peers::do_what_follows() {
   update_links();
   if (membership.has_begun() && !std::exchange(has_begun_, true))
     host_.begin(membership.own_member(), membership.founders(), membership.known().groups);
-  time_listening();
   resolver_.resolve(others_.hosts_to_resolve());
   log_birth();
   log_rivals();
@@ -226,11 +227,11 @@ void Peers::tell_news() {
 }
 
 void Peers::time_listening() {
-  const std::optional<identity::ListeningPeriod>& period = others_.listening().period();
-  if (std::exchange(timed_period_, period) == period || !period) return;
-  listening_timer_.expires_after(std::chrono::nanoseconds(period->length.ns));
-  listening_timer_.async_wait([this, timed = *period](const boost::system::error_code& cancelled) {
-    if (cancelled || others_.listening().period() != timed) return;
+  const std::optional<Duration> time = others_.listening();
+  if (!time) return;
+  listening_timer_.expires_after(std::chrono::nanoseconds(time->ns));
+  listening_timer_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (cancelled) return;
     others_.end_listening();
     do_what_follows();
   });
@@ -238,20 +239,16 @@ void Peers::time_listening() {
 
 void Peers::explain_yielding() {
   const std::optional<identity::Rival>& rival = others_.preferred_rival();
-  decltype(yielded_to_) now;
-  if (rival) now = {rival->rank.name, rival->nodes};
-  const std::string before = yielded_to_.first;
+  const decltype(yielded_to_) now{kept_.known().yielded_to, rival ? rival->nodes : std::vector<NodeId>()};
   if (std::exchange(yielded_to_, now) == now) return;
-  if (!rival) {
+  if (!others_.yields()) {
     yield_reason_.clear();
-    return log_.info("{}", before == kept_.known().source
-                               ? "the source cluster has lost its quorum: serving again"
-                               : "the other cluster no longer takes precedence: serving again");
+    return log_.warn("an operator has ended the yielding to another cluster: serving again");
   }
   recovery::Issued issued;
   for (GroupId id; id.value < host_.group_count(); id = id.next())
     issued.add(host_.group(id).machine(), host_.group(kFirstGroup).machine());
-  yield_reason_ = yield_text(*rival, kept_.known(), issued, read_wall());
+  yield_reason_ = yield_text(now.second, kept_.known(), issued, read_wall());
   log_.error("refusing all requests reason={}", yield_reason_);
   for (const auto& [name, value] : issued.last_values)
     log_.warn("the restored cluster may have issued values of a sequence name={} last_value={}", name, value);
@@ -281,8 +278,8 @@ void Peers::log_rivals() {
 
 void Peers::log_birth() {
   const bool is_guest = others_.membership().is_guest();
-  const bool is_called = !others_.listening().former_peers().empty();
-  std::string text = waiting_text(others_.membership(), others_.listening());
+  const bool is_called = others_.is_held_by_earlier_cluster();
+  std::string text = waiting_text(others_);
   if (text == logged_birth_) return;
   if (text.empty()) {
     log_.info("{}", is_guest ? "joined the cluster" : "cluster bootstrap complete");

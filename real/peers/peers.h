@@ -59,6 +59,7 @@ class Peers final : public Mail {
   bool delays_serving() const override { return others_.delays_serving(); }
   std::uint64_t refused_count() const override { return refused_count_; }
   std::vector<RejectedPeer> rejected_peers() const override;
+  std::optional<Error> initialize(const Initialize& order) override;
   std::optional<Error> begin_finalization() override;
   std::optional<raft::Configuration> continue_finalization() override;
 
@@ -120,9 +121,9 @@ class Peers final : public Mail {
   Host& host_;
   std::function<void(Failure)> failed_;
   std::uint64_t life_;
+  bool is_insecure_;
   identity::Acquaintances others_;
   boost::asio::steady_timer listening_timer_;
-  std::optional<identity::ListeningPeriod> timed_period_;
   HostResolver resolver_;
   bool has_begun_;
   bool has_left_ = false;

@@ -36,22 +36,27 @@ std::string issued_text(const recovery::Issued& issued, WallTime now) {
 
 }  // namespace
 
-std::string yield_text(const identity::Rival& rival, const identity::KnownCluster& known,
+std::string yield_text(const std::vector<NodeId>& running, const identity::KnownCluster& known,
                        const recovery::Issued& issued, WallTime now) {
   std::vector<std::uint64_t> nodes;
-  nodes.reserve(rival.nodes.size());
-  for (const NodeId node : rival.nodes) nodes.push_back(node.value);
-  const std::string cause =
-      rival.rank.name == known.source
-          ? fmt::format(
-                "this node was restored from cluster {}, which still runs on nodes {} and has lost no "
-                "write",
-                known.source, fmt::join(nodes, ", "))
-          : fmt::format("this node was restored, and cluster {} runs on nodes {} at its members' addresses",
-                        rival.rank.name, fmt::join(nodes, ", "));
+  nodes.reserve(running.size());
+  for (const NodeId node : running) nodes.push_back(node.value);
+  std::string cause;
+  if (running.empty())
+    cause = fmt::format(
+        "this node was restored, and has yielded to cluster {}, which is silent now but may have "
+        "newer writes",
+        known.yielded_to);
+  else if (known.yielded_to == known.source)
+    cause = fmt::format(
+        "this node was restored from cluster {}, which still runs on nodes {} and has lost no write",
+        known.source, fmt::join(nodes, ", "));
+  else
+    cause = fmt::format("this node was restored, and cluster {} runs on nodes {} at its members' addresses",
+                        known.yielded_to, fmt::join(nodes, ", "));
   return fmt::format(
       "{}. To keep that cluster, stop this node and start it with an empty data directory. To keep the "
-      "restored one, do that with those nodes. {}",
+      "restored one, do that with the other cluster's nodes, and then run `pawl init --force`. {}",
       cause, issued_text(issued, now));
 }
 

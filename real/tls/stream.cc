@@ -115,7 +115,9 @@ Stream::Status Stream::status_of(int result) {
 Identity Stream::identity() const {
   X509* certificate = ssl_ ? SSL_get0_peer_certificate(ssl_.get()) : nullptr;
   if (certificate == nullptr || SSL_get_verify_result(ssl_.get()) != X509_V_OK) return {};
-  return {.common_name = common_name_of(certificate), .is_node = is_node_certificate(certificate)};
+  // No user can have this name, but it shows that the caller has a certificate.
+  const std::string name = common_name_of(certificate);
+  return {.common_name = name.empty() ? "(unnamed)" : name, .is_node = is_node_certificate(certificate)};
 }
 
 Stream::Status Stream::move_to(const executor_type& executor) {

@@ -71,7 +71,7 @@ TEST(FolderMarks, AFolderIsInQuestionUntilItIsMarked) {
   make(temporary / "a");
   {
     const auto folder = Folder::open(temporary / "a", kOwner);
-    ASSERT_TRUE(doubt_place(*folder).has_value());
+    ASSERT_TRUE(doubt_place(*folder, Provenance::Copied).has_value());
   }
   EXPECT_TRUE(has_moved(temporary / "a")) << "though nothing has moved";
 }

@@ -75,7 +75,8 @@ auth::LoginPtr open_token(Backend& backend, const std::string& token) {
 auth::LoginPtr login_for(Backend& backend, const Metadata& metadata) {
   std::string token = metadata.token;
   if (token.starts_with("Bearer ")) token.erase(0, token.find(' ') + 1);
-  if (token.starts_with(kTokenPrefix))
+  // Without access control only the certificate counts, which the cached login of a token lacks.
+  if (token.starts_with(kTokenPrefix) && backend.gateway.access().policy()->is_enabled)
     if (auth::LoginPtr login = open_token(backend, token)) return login;
   if (!token.empty() && !token.contains(' ')) token.insert(0, "Bearer ");
   return std::make_shared<auth::Login>(auth::read_credentials(token, metadata.certificate_name));
@@ -125,7 +126,7 @@ Task<Status> identify(Context& context) {
 Task<Status> get_auth_status(Context& context, const pb::AuthStatusRequest& /*request*/,
                              pb::AuthStatusResponse& response) {
   if (Status status = co_await await_policy(context); !status.ok()) co_return status;
-  response.set_enabled(!context.backend.gateway.access().is_open());
+  response.set_enabled(context.backend.gateway.access().policy()->is_enabled);
   const store::GetSpaceRequest policy{.space = std::string(auth::kPolicySpace)};
   const machine::Outcome outcome = co_await context.run(policy);
   if (!outcome) co_return status_of(outcome);
@@ -135,8 +136,10 @@ Task<Status> get_auth_status(Context& context, const pb::AuthStatusRequest& /*re
 
 Task<Status> authenticate(Context& context, const pb::AuthenticateRequest& request,
                           pb::AuthenticateResponse& response) {
-  context.login =
-      std::make_shared<auth::Login>(auth::Credentials{.user = request.name(), .secret = request.password()});
+  context.login = std::make_shared<auth::Login>(
+      auth::Credentials{.user = request.name(),
+                        .secret = request.password(),
+                        .certificate_name = context.call->metadata().certificate_name});
   Status status = co_await await_policy(context);
   if (status.ok()) status = co_await resolve_login(context);
   if (status.code == Code::Unauthenticated) co_return kWrongPassword;

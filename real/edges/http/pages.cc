@@ -55,6 +55,8 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus&, const Meter& it) { return it.planned_elections(); }},
     {"pawl_ready", "gauge", "1 if this node passes its readiness check, otherwise 0.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.is_ready; }},
+    {"pawl_insecure", "gauge", "1 if this node runs with --insecure, otherwise 0.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.is_insecure; }},
     {"pawl_disk_full", "gauge", "1 if this node's disk is full, otherwise 0.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.node.disk_is_full; }},
     {"pawl_disk_stalled", "gauge", "1 if writes to this node's disk hang, otherwise 0.",

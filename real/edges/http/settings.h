@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "core/base/address.h"
 #include "core/base/time.h"
@@ -39,6 +41,8 @@ struct Settings {
   std::shared_ptr<tls::Credentials> tls{};
   std::shared_ptr<ClientMemory> memory{};
   WatchRoom watch_room{};
+  /// The DNS names by which clients may address the port (origin.h).
+  std::vector<std::string> own_hosts{};
 };
 
 }  // namespace pawl::real::http

@@ -162,8 +162,10 @@ ClientAccess::Admission ClientAccess::log_in(std::string_view user, std::string_
   if (access_ != nullptr && waits_for_policy()) return {.must_wait = true};
   if (access_ == nullptr || (is_open() && access_->policy()->users.empty()))
     return log_in_without_users(user);
-  attempt_ = std::make_shared<auth::Login>(
-      auth::Credentials{.user = std::string(user.empty() ? "default" : user), .secret = std::string(secret)});
+  attempt_ =
+      std::make_shared<auth::Login>(auth::Credentials{.user = std::string(user.empty() ? "default" : user),
+                                                      .secret = std::string(secret),
+                                                      .certificate_name = certificate_name_});
   is_waiting_ = true;
   access_->authenticate(attempt_, resumer());
   return {.must_wait = true};

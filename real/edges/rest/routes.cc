@@ -46,7 +46,9 @@ Route make_route(const api::Method& method) {
   const FieldDescriptor* value = route.field("value");
   if (value != nullptr && value->options().GetExtension(v1::rules).payload()) route.body_field = value;
   route.returns_value = method.descriptor->output_type() == v1::GetKeyReply::descriptor();
-  route.is_public = method.descriptor->input_type() == v1::StatusRequest::descriptor();
+  // Init checks its caller itself, because it must work while the node has no current policy.
+  route.is_public = method.descriptor->input_type() == v1::StatusRequest::descriptor() ||
+                    method.descriptor->input_type() == v1::InitRequest::descriptor();
   add_parameters(*method.descriptor->input_type(), {}, route);
   return route;
 }

@@ -59,7 +59,7 @@ void RestPort::serve(std::shared_ptr<http::Exchange> exchange) {
   HttpRequest& request = exchange->request;
   http::Port& port = exchange->port;
   if (auto file = status_page_response(request)) return exchange->respond(*std::move(file));
-  if (const auto refused = http::check_origin(request, port.settings.address, "--rest"))
+  if (const auto refused = http::check_origin(request, port.settings, gateway_.access().needs_login()))
     return exchange->refuse(*refused);
   if (request.is_read() && request.path == "/openapi.json")
     return exchange->respond({.body = openapi_document()});

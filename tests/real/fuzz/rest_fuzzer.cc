@@ -18,7 +18,7 @@ class BindingAdapter final : public http::Adapter {
 
  private:
   static Task<bool> bind(std::shared_ptr<http::Exchange> exchange) {
-    if (const auto refused = http::check_origin(exchange->request, {}, "--rest")) exchange->refuse(*refused);
+    if (const auto refused = http::check_origin(exchange->request, {}, false)) exchange->refuse(*refused);
     const auto route = find_route(exchange->request);
     if (!route) exchange->respond(route.error());
     if (!exchange->is_open()) co_return false;

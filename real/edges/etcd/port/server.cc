@@ -62,7 +62,7 @@ void EtcdPort::serve(std::shared_ptr<http::Exchange> exchange) {
   const http::HttpRequest& request = exchange->request;
   http::Port& port = exchange->port;
   if (http::is_grpc(request)) return serve_grpc(*service_, std::move(exchange));
-  if (const auto refused = http::check_origin(request, port.settings.address, "--etcd"))
+  if (const auto refused = http::check_origin(request, port.settings, gateway_.access().needs_login()))
     return exchange->refuse(*refused);
   const bool is_page = request.path == "/metrics" || request.path == "/livez" || request.path == "/readyz";
   if (http::probed_page(request)) {
