@@ -43,23 +43,6 @@ endif()
 set_source_files_properties(evidence/timeline.cc PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings
                             SKIP_UNITY_BUILD_INCLUSION ON)
 
-# Released include paths of headers that have moved. They are installed with the others.
-function(pawl_moved_header old new)
-  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/moved/sim/${old} CONTENT "#pragma once\n#include \"sim/${new}\"\n")
-endfunction()
-pawl_moved_header(cli/exit_code.h base/exit_code.h)
-pawl_moved_header(explore/bound_names.h system/bound_names.h)
-pawl_moved_header(explore/small_bounds.h system/small_bounds.h)
-pawl_moved_header(run/floors.h oracle/floors.h)
-pawl_moved_header(run/story.h trace/story.h)
-pawl_moved_header(run/strikes.h base/strikes.h)
-pawl_moved_header(run/strings.h base/strings.h)
-pawl_moved_header(run/told.h trace/told.h)
-pawl_moved_header(run/trace.h trace/trace.h)
-pawl_moved_header(system/plain_system.h run/plain_system.h)
-pawl_moved_header(world/event_queue.h base/event_queue.h)
-target_include_directories(pawl_sim PUBLIC $<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/moved>)
-
 add_subdirectory(scenario)
 add_subdirectory(cli)
 add_subdirectory(external)

@@ -34,16 +34,24 @@ if(PAWL_LTO)
 endif()
 install(EXPORT pawl NAMESPACE pawl:: DESTINATION lib/cmake/pawl FILE pawl-targets.cmake)
 
-install(DIRECTORY sim checker DESTINATION include/pawl FILES_MATCHING PATTERN "*.h" PATTERN "sim/pawl" EXCLUDE
-        REGEX "/sim/external$" EXCLUDE)
-install(DIRECTORY ${CMAKE_BINARY_DIR}/moved/sim DESTINATION include/pawl)
+# The headers that the manual and the examples include, and those that <pawl/client.h> and <pawl/clocks.h> do.
+set(public_headers
+    sim/workload/simulate.h sim/cli/plain_program.h sim/explore/explorable.h
+    checker/check.h checker/history/event_reader.h checker/model/model.h checker/search/judge.h
+    core/base/digest.h core/base/overloaded.h)
+if(PAWL_REAL)
+  list(APPEND public_headers
+       real/clients/cpp/block_allocator.h real/clients/cpp/observer.h real/clients/cpp/operations.h
+       real/clients/cpp/scoped_lock.h real/clients/cpp/script.h real/clients/cpp/watcher.h
+       core/clock/hybrid.h core/clock/lamport.h core/clock/vector.h)
+endif()
+install(CODE "include(\"${CMAKE_CURRENT_LIST_DIR}/install_headers.cmake\")
+  pawl_install_headers(\"${CMAKE_SOURCE_DIR}\" \"${CMAKE_BINARY_DIR}\" ${public_headers})")
 # The checker for those who write no C++: the library that every language can call.
 install(FILES checker/c/pawl_check.h DESTINATION include)
 if(TARGET pawl_check_shared)
   install(TARGETS pawl_check_shared LIBRARY DESTINATION lib OPTIONAL)
 endif()
-install(DIRECTORY core/base core/clock DESTINATION include/pawl/core FILES_MATCHING PATTERN "*.h")
-install(FILES ${CMAKE_BINARY_DIR}/sim/scenario.pb.h DESTINATION include/pawl/sim)
 install(FILES sim/scenario.proto DESTINATION share/pawl/sim)
 
 file(WRITE ${CMAKE_BINARY_DIR}/pawl-config.cmake

@@ -18,11 +18,3 @@ install(FILES clocks.h DESTINATION include/pawl)
 install(CODE "if(EXISTS \"$<TARGET_FILE:pawl_cpp_client>\")
   file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/client.h\" DESTINATION \"\${CMAKE_INSTALL_PREFIX}/include/pawl\")
 endif()")
-install(FILES block_allocator.h observer.h operations.h options.h result.h scoped_lock.h script.h watcher.h
-        DESTINATION include/pawl/real/clients/cpp)
-foreach(header operation.h locks/operations.h sequences/operations.h store/boxes.h store/operations.h
-               store/version_ptr.h streams/requests.h validate.h)
-  cmake_path(GET header PARENT_PATH directory)
-  install(FILES ${CMAKE_SOURCE_DIR}/core/machine/${header} DESTINATION include/pawl/core/machine/${directory})
-endforeach()
-install(FILES ${CMAKE_BINARY_DIR}/core/machine/store/messages.h DESTINATION include/pawl/core/machine/store OPTIONAL)

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node.h"
-#include "sim/system/plain_system.h"
+#include "sim/run/plain_system.h"
 
 namespace bank {
 
