@@ -90,10 +90,7 @@ void poll_stream(const Gateway& gateway, const CallContext& context, CallerPtr c
     // Each poll is authorized anew.
     if (page.batches.empty() && read.wait_ms != 0)
       return gateway.submit(context, {machine::Query(store::operation({read})), ask.when_not_leader}, done);
-    store::ReadStreamReply reply = store::unpacked(page);
-    // Clients pass it back, which a lower level would refuse.
-    if (answered.level < kIsolationLevel) reply.stream_id = 0;
-    answered.outcome = store::result({std::move(reply)});
+    answered.outcome = store::result({store::unpacked(page)});
     done(std::move(answered));
   };
   gateway.submit_unchecked(ask, std::move(finish), context.deadline, std::move(caller));

@@ -28,7 +28,7 @@ class GatewayPort final : public transactions::Port, public std::enable_shared_f
                     [self = shared_from_this(), done = std::move(done)](Answered it) {
                       self->gateway_.run_after({}, [self, done, answered = std::move(it)] {
                         self->leader_ = hint_of(answered);
-                        done({answered.outcome, answered.groups, answered.level});
+                        done({answered.outcome, answered.groups});
                       });
                     });
   }

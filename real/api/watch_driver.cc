@@ -15,8 +15,7 @@ void WatchDriver::flush() {
   for (const client::WatchEnd& end : output.ends) on_end_(end);
   for (client::WatchPoll& poll : output.polls) {
     const auto done = [this, id = poll.id](Answered answered) {
-      loop_.post([this, id, level = answered.level, outcome = std::move(answered.outcome)] {
-        hub().raise_level(level);
+      loop_.post([this, id, outcome = std::move(answered.outcome)] {
         hub().polled(id, outcome, loop_.monotonic());
       });
     };

@@ -20,8 +20,7 @@ std::expected<client::CursorFormat, Error> cluster_in(const std::expected<NodeSt
   // Before bootstrap a node has a single placeholder group, which never has a term.
   if (status->groups.size() > 1 || status->node.raft.term > Term{})
     return client::CursorFormat{status->groups.size(),
-                                Hasher().add(std::string_view(status->lineage.cluster)).finish().low,
-                                status->level};
+                                Hasher().add(std::string_view(status->lineage.cluster)).finish().low};
   return std::unexpected(Error{ErrorCode::NotLeader, "this node has not joined its cluster yet"});
 }
 

@@ -98,10 +98,7 @@ bool PolicyFeed::is_member() const { return host_.raft().members().is_member(hos
 bool PolicyFeed::trusts_disabled_policy() const {
   if (is_current_ || is_confirmed()) return true;
   // A follower may have caught up only with old messages that were queued for it, so it needs the probe.
-  const raft::Raft& raft = host_.raft();
-  if (raft.members().level >= kStoreLevel) return raft.is_leader() && has_caught_up(host_);
-  // A cluster has no store, and so no policy, before the data directories of all members allow it.
-  return has_caught_up(host_) || (is_member() && host_.directory_level() < kStoreLevel);
+  return host_.raft().is_leader() && has_caught_up(host_);
 }
 
 void PolicyFeed::before_step() {
@@ -136,8 +133,7 @@ void PolicyFeed::after_step(Instant now) {
 }
 
 void PolicyFeed::probe_if_due(Instant now) {
-  if (now < next_probe_ || host_.raft().leader() == kNobody || host_.raft().members().level < kStoreLevel)
-    return;
+  if (now < next_probe_ || host_.raft().leader() == kNobody) return;
   next_probe_ = now + kProbeTimeout;
   host_.ask_unmetered({this, static_cast<std::uint64_t>(now.ns)},
                       store::operation({store::GetSpaceRequest{.space = std::string(kPolicySpace)}}));
@@ -153,7 +149,7 @@ void PolicyFeed::answered(std::uint64_t token, machine::Outcome&& outcome, NodeI
 
 /// Requests wait about as long as they would inside the node for a leader.
 void PolicyFeed::limit_waits(Instant now) {
-  const bool is_bootstrapping = host_.serves_level(kStoreLevel) && host_.highest_level() < kStoreLevel;
+  const bool is_bootstrapping = host_.awaits_level();
   const bool has_leader = host_.raft().leader() != kNobody;
   leaderless_since_ = has_leader || !is_member() ? kNever : std::min(leaderless_since_, now);
   if (is_bootstrapping || has_leader) {

@@ -103,10 +103,7 @@ struct BackupCall {
     const grpc::StatusCode code = status.error_code();
     const bool is_final = code == UNIMPLEMENTED || code == FAILED_PRECONDITION || code == INVALID_ARGUMENT ||
                           code == UNAUTHENTICATED || code == PERMISSION_DENIED;
-    const bool is_old = code == UNIMPLEMENTED && status.error_message().empty();
-    return {is_final ? 1 : kExitUnavailable,
-            fmt::format("{}: {}", address,
-                        is_old ? "this version of pawld has no online backup" : status.error_message())};
+    return {is_final ? 1 : kExitUnavailable, fmt::format("{}: {}", address, status.error_message())};
   }
 
   std::string address;

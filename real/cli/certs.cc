@@ -156,7 +156,6 @@ int run_certs(int argc, const char* const* argv) {
       ->check(check_hosts);
   app.add_option("--client", request.clients, "user name of one client; repeat for each client")
       ->check(check_client_name);
-  app.add_option("--days", request.days)->check(CLI::Range(1, kAuthorityDays))->group("");
   app.add_option("--valid-for", request.days, "validity of the new node and client certificates [730d]")
       ->transform(CLI::Validator(convert_to_days, ""))
       ->type_name("DURATION");

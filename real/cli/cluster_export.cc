@@ -34,12 +34,6 @@ class ClusterExport {
     auto done = export_keys();
     if (done) done = export_sequences();
     if (!done) return report(done.error());
-    if (unknown_ttl_count_ > 0)
-      write_error(
-          fmt::format("pawl: {} changed since the snapshot, so {} exported without a time to live; to get "
-                      "it, take a backup and export with --from and --as-of\n",
-                      quantity(unknown_ttl_count_, "key") + (unknown_ttl_count_ == 1 ? " has" : " have"),
-                      unknown_ttl_count_ == 1 ? "it is" : "they are"));
     int code = output_.finish(find_omissions(), command_.space);
     if (undecided_count_ > 0) {
       write_error(fmt::format(
@@ -67,7 +61,7 @@ class ClusterExport {
       const machine::Outcome outcome = read_page(scan);
       if (!outcome) return std::unexpected(outcome.error());
       const auto& page = *store::reply_as<store::ScanKeysReply>(*outcome);
-      if (auto added = add_keys(page); !added) return added;
+      for (const store::KeyValue& entry : page.entries) add_key(entry);
       scan.start = page.next;
       // Later pages read the snapshot of the first.
       if (scan.as_of == 0) scan.revision = page.revision;
@@ -75,43 +69,19 @@ class ClusterExport {
     return {};
   }
 
-  /// With the times to live as they stood at the exported instant, if the cluster can report them.
+  /// With the times to live as they stood at the exported instant.
   machine::Outcome read_page(store::ScanKeysRequest scan) {
-    if (scans_report_ttls_) {
-      const auto now =
-          static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(read_wall()), 0));
-      scan.ttl_ago_ms = command_.as_of == 0 ? 0 : (now - std::min(now, command_.as_of)) / 1000;
-      machine::Outcome outcome = call(store::operation({scan}));
-      if (outcome || outcome.error().code != ErrorCode::Unsupported) return outcome;
-      scans_report_ttls_ = false;
-      scan.ttl_ago_ms.reset();
-    }
+    const auto now =
+        static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(read_wall()), 0));
+    scan.ttl_ago_ms = command_.as_of == 0 ? 0 : (now - std::min(now, command_.as_of)) / 1000;
     return call(store::operation({scan}));
   }
 
-  std::expected<void, Error> add_keys(const store::ScanKeysReply& page) {
-    if (page.has_ttls) {
-      for (const store::KeyValue& entry : page.entries) add_key(entry, entry.ttl_ms);
-      return {};
-    }
-    // Below feature level 5, only a key that has not changed since has a known time to live.
-    const auto entries = read_metadata(page.entries, &store::KeyValue::key);
-    if (!entries) return std::unexpected(entries.error());
-    for (std::size_t i = 0; i < page.entries.size(); ++i) {
-      const std::optional<store::KeyValue>& current = (*entries)[i];
-      const bool is_unchanged =
-          current && !current->is_sequence && current->revision == page.entries[i].revision;
-      unknown_ttl_count_ += is_unchanged ? 0 : 1;
-      add_key(page.entries[i], is_unchanged ? current->ttl_ms : 0);
-    }
-    return {};
-  }
-
-  void add_key(const store::KeyValue& entry, std::uint64_t ttl_ms) {
+  void add_key(const store::KeyValue& entry) {
     output_.add(ExportedKey{.space = command_.space,
                             .key = entry.key,
                             .value = entry.value,
-                            .ttl_ms = ttl_ms,
+                            .ttl_ms = entry.ttl_ms,
                             .session = entry.session ? entry.session->lock : ""});
   }
 
@@ -128,7 +98,7 @@ class ClusterExport {
       const machine::Outcome outcome = call(list);
       if (!outcome) return std::unexpected(outcome.error());
       const auto& page = std::get<machine::Listed>(*outcome);
-      const auto current = read_metadata(page.sequences, &machine::Sequence::name);
+      const auto current = read_metadata(page.sequences);
       if (!current) return std::unexpected(current.error());
       for (std::size_t i = 0; i < page.sequences.size(); ++i) {
         const machine::Sequence& it = page.sequences[i];
@@ -179,13 +149,12 @@ class ClusterExport {
     return found;
   }
 
-  /// Only a read of one name, in the present, reports its time to live.
-  template <class Item>
-  std::expected<Entries, Error> read_metadata(const std::vector<Item>& items, std::string Item::* name) {
+  /// Only a read of one sequence reports its time to live.
+  std::expected<Entries, Error> read_metadata(const std::vector<machine::Sequence>& sequences) {
     std::vector<client::Content> reads;
-    for (const Item& item : items)
+    for (const machine::Sequence& sequence : sequences)
       reads.emplace_back(machine::Query{store::operation({store::GetKeyRequest{
-          .space = command_.space, .key = item.*name, .omit_value = true, .include_sequence = true}})});
+          .space = command_.space, .key = sequence.name, .omit_value = true, .include_sequence = true}})});
     Entries entries;
     for (const machine::Outcome& outcome : call_all(session_, std::move(reads), timeout_)) {
       if (!outcome) return std::unexpected(outcome.error());
@@ -210,10 +179,8 @@ class ClusterExport {
   Duration timeout_;
   const ExportCommand& command_;
   ExportOutput output_;
-  std::uint64_t unknown_ttl_count_ = 0;
   /// Sequences that are either exhausted or suspended.
   std::uint64_t undecided_count_ = 0;
-  bool scans_report_ttls_ = true;
   bool lacks_sequences_ = false;
 };
 

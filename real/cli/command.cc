@@ -58,7 +58,6 @@ struct Arguments {
   bool clock = false;
   bool create = false;
   bool in_memory = false;
-  bool ephemeral = false;
   /// What stands behind --.
   std::vector<std::string> program;
 };
@@ -98,10 +97,6 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       sorted.create = true;
       continue;
     }
-    if (word == "--ephemeral" && usage.word.contains("lock")) {
-      sorted.ephemeral = true;
-      continue;
-    }
     if (word == "--in-memory" && usage.arguments.contains(word)) {
       sorted.in_memory = true;
       continue;
@@ -123,8 +118,7 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     if (word == "--increment" && alters) value = &sorted.increment;
     if (word == "--min" && has_parameters) value = &sorted.min;
     if (word == "--max" && has_parameters) value = &sorted.max;
-    if ((word == "--idempotency-key" || word == "--key") && usage.arguments.contains("--idempotency-key"))
-      value = &sorted.key;
+    if (word == "--idempotency-key" && usage.arguments.contains("--idempotency-key")) value = &sorted.key;
     if (word == "--to" && usage.verb == Verb::Leader) value = &sorted.to;
     if (word == "--owner" && usage.arguments.find("--owner") != std::string_view::npos) value = &sorted.owner;
     if (word == "--zone" && usage.verb == Verb::Health) value = &sorted.zone;
@@ -348,10 +342,6 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
     if (*times < 1) return wrong(fmt::format("--times is {}: must be at least 1", *times));
     command.lock.times = static_cast<std::uint64_t>(*times);
   }
-  if (arguments->ephemeral && !arguments->in_memory)
-    command.notes.emplace_back(
-        "--ephemeral has no effect, and the lock is persistent; for a lock in the leader's memory, use "
-        "--in-memory");
   if (usage->verb == Verb::Timestamp) command.name = kTimestamps;
   if (!plain.empty()) command.name = plain.front();
   const bool takes_plain_key = usage->verb == Verb::Next || usage->verb == Verb::Reserve ||

@@ -53,9 +53,6 @@ std::expected<int, Error> run_delete_range(api::Session& session, const Flags& f
     if (!user_agrees("Delete anyway?"))
       return std::unexpected(Error{ErrorCode::Conflict, "nothing was deleted"});
     outcome = send(false);
-  } else if (asks && !outcome && outcome.error().code == ErrorCode::Unsupported) {
-    // Below feature level 5 the cluster cannot tell.
-    outcome = send(false);
   }
   if (!outcome) return std::unexpected(outcome.error());
   const v1::StepResult result = step_result_of(*outcome);

@@ -100,7 +100,6 @@ void add_expired_keys_warning(const Survey& survey, std::vector<std::string>& wa
     expired_to_ms = std::max(expired_to_ms, std::min(node.status.keys_expired_to_ms(), kLatestMs));
   const WallTime expired_to = WallTime{} + milliseconds(static_cast<std::int64_t>(expired_to_ms));
   const auto leader = survey.nodes.find(survey.groups.front().leader);
-  // An earlier release reports no clock.
   const std::uint64_t voters_ms = leader == survey.nodes.end() ? 0 : leader->second.status.voters_clock_ms();
   const bool is_ahead_of_voters = voters_ms != 0 && expired_to_ms > voters_ms;
   if (!is_ahead_of_voters && expired_to <= read_wall()) return;
@@ -188,18 +187,15 @@ Json health_json(const Survey& survey, const HealthSummary& summary) {
   return json;
 }
 
-/// A release without feature levels reports none.
-FeatureLevel reported(FeatureLevel level) { return std::max(level, kBaseLevel); }
-
 struct UpgradeSummary {
-  FeatureLevel level = kBaseLevel;
+  FeatureLevel level = 0;
   std::string_view state;
   std::string_view advice;
 };
 
 UpgradeSummary summarize_upgrade(const Survey& survey) {
-  FeatureLevel level = kBaseLevel;
-  FeatureLevel directory = kBaseLevel;
+  FeatureLevel level = 0;
+  FeatureLevel directory = 0;
   std::set<FeatureLevel> supported;
   bool all_respond = true;
   for (const auto& [id, node] : survey.nodes) {
@@ -207,7 +203,7 @@ UpgradeSummary summarize_upgrade(const Survey& survey) {
     if (!node.responds) continue;
     level = std::max(level, node.status.feature_level());
     directory = std::max(directory, node.status.directory_level());
-    supported.insert(reported(node.status.supported_level()));
+    supported.insert(node.status.supported_level());
   }
   if (directory > level)
     return {level, "finalizing", "it completes once every member runs the new version; do not roll back"};
@@ -267,9 +263,9 @@ MemberAnswer report_upgrade(Format format, const Survey& survey) {
       text += fmt::format("{:<6}unreachable\n", id);
       continue;
     }
-    const FeatureLevel supported = reported(node.status.supported_level());
-    const FeatureLevel directory = reported(node.status.directory_level());
-    const FeatureLevel active = reported(node.status.feature_level());
+    const FeatureLevel supported = node.status.supported_level();
+    const FeatureLevel directory = node.status.directory_level();
+    const FeatureLevel active = node.status.feature_level();
     text += fmt::format(kRow, id, supported, directory, active);
     entry["supported_level"] = supported;
     entry["directory_level"] = directory;

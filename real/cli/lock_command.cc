@@ -1,5 +1,6 @@
 #include "real/cli/lock_command.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include "core/base/limits.h"
@@ -12,11 +13,11 @@ namespace {
 static_assert(kLeaseMax == seconds(24 * 3600));
 
 std::expected<Duration, std::string> read_time(std::string_view what, const std::string& text) {
-  constexpr std::int64_t kMost = kLeaseMax.ns / milliseconds(1).ns;
   const std::optional<Duration> duration = parse_duration(text);
-  // A number without a unit is in milliseconds.
-  const std::int64_t time = duration ? whole_milliseconds(*duration) : parse_number(what, text).value_or(-1);
-  if (time >= 0 && time <= kMost) return milliseconds(time);
+  if (duration && *duration <= kLeaseMax) return milliseconds(whole_milliseconds(*duration));
+  if (!duration && parse_duration(text + "s") && absl::ascii_isdigit(static_cast<unsigned char>(text.back())))
+    return std::unexpected(fmt::format(
+        "{0} is '{1}', which has no unit: write {1}s for seconds or {1}ms for milliseconds", what, text));
   return std::unexpected(
       fmt::format("{} is '{}': expected a duration of at most 24h, as in 500ms, 30s or 5m", what, text));
 }

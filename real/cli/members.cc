@@ -191,7 +191,7 @@ Step next_of_replicas(const View& view, const MemberCommand& command) {
 
 Step next_of_finalize(const View& view) {
   const v1::StatusReply& status = view.status;
-  if (status.supported_level() != 0 && status.feature_level() == status.supported_level())
+  if (status.feature_level() == status.supported_level())
     return done(
         fmt::format("the upgrade is finalized: every group is at feature level {}", status.feature_level()));
   Step step = wait(fmt::format("some groups are still at feature level {}", status.feature_level()));

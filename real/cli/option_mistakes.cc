@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 
 #include "real/cli/help.h"
@@ -58,10 +57,8 @@ std::expected<void, std::string> refuse_option_as_key(const std::string& key) {
 }
 
 std::expected<void, std::string> refuse_options_as_keys(std::span<const std::string> words) {
-  constexpr std::array<std::string_view, 2> kAppend{"stream", "append"};
-  const bool key_is_data = words.front() == "run" || !std::ranges::search(words, kAppend).empty();
   for (std::size_t at = 0; at + 1 < words.size() && words[at] != "--"; ++at) {
-    if (words[at] != "--idempotency-key" && (words[at] != "--key" || key_is_data)) continue;
+    if (words[at] != "--idempotency-key") continue;
     if (auto valid = refuse_option_as_key(words[at + 1]); !valid) return valid;
   }
   return {};

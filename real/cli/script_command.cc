@@ -11,9 +11,11 @@
 #include "core/wire/api.h"
 #include "core/wire/transactions.pb.h"
 #include "core/wire/utf8.h"
+#include "real/cli/help.h"
 #include "real/cli/output.h"
 #include "real/cli/render.h"
 #include "real/cli/store_render.h"
+#include "real/cli/suggestion.h"
 #include "real/clients/cpp/internal/transport.h"
 #include "real/grpc/program_session.h"
 
@@ -44,7 +46,7 @@ std::expected<std::string, std::string> read_script_file(const std::string& path
 
 std::expected<void, std::string> set_run_option(const std::string& name, const std::string& value,
                                                 v1::RunScriptRequest& request) {
-  if (name == "--script-key" || name == "--key") {
+  if (name == "--script-key") {
     request.add_keys(value);
     return {};
   }
@@ -127,9 +129,9 @@ std::expected<Command, std::string> parse_run_command(std::span<const std::strin
       continue;
     }
     const std::string name = word->substr(0, word->find('='));
-    if (name != "--script-key" && name != "--key" && name != "--idempotency-key" && name != "--guard" &&
-        name != "--space")
-      return std::unexpected(fmt::format("run has no option {}; put -- before such an argument", name));
+    if (name != "--script-key" && name != "--idempotency-key" && name != "--guard" && name != "--space")
+      return std::unexpected(fmt::format("run has no option {}{}; put -- before such an argument", name,
+                                         did_you_mean(name, options_in(help_text("run")))));
     if (name == *word && word + 1 == words.end()) return std::unexpected(name + " needs a value");
     const std::string value = name == *word ? *++word : word->substr(name.size() + 1);
     if (auto set = set_run_option(name, value, script->request); !set) return std::unexpected(set.error());

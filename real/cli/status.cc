@@ -130,10 +130,8 @@ Json node_json(const NodeAnswer& answer, const std::vector<NodeAnswer>& all) {
   json["groups"] = status.group_count();
   json["groups_led"] = status.groups_led();
   json["groups_leaderless"] = count_leaderless(status);
-  if (status.supported_level() != 0) {
-    json["groups_catching_up"] = count_catching_up(status);
-    json["ready"] = status.ready();
-  }
+  json["groups_catching_up"] = count_catching_up(status);
+  json["ready"] = status.ready();
   json["last"] = status.last_index();
   json["durable"] = status.durable_index();
   json["commit"] = status.commit_index();

@@ -94,7 +94,7 @@ class StoreParser {
     const std::string name = word.substr(0, equals);
     const auto flag = std::ranges::find(syntax_.flags, name, &StoreFlag::name);
     const bool is_field = flag != syntax_.flags.end();
-    const bool is_write_option = name == "--idempotency-key" || name == "--key" || name == "--guard";
+    const bool is_write_option = name == "--idempotency-key" || name == "--guard";
     const bool is_known =
         is_field || (is_write_option && syntax_.rules.writes()) || (name == "--times" && is_watch());
     if (!is_known)

@@ -62,21 +62,19 @@ void add_flags(const pb::FieldDescriptor* field, StoreSyntax& syntax) {
   // All writes share --idempotency-key and --guard.
   if (field->name() == "idempotency_key" || field->name() == "options") return;
   if (field->options().GetExtension(v1::rules).internal()) return;
-  const std::string name = "--" + dashed_name(field->name());
-  if (name.ends_with("-ms"))
+  const bool is_record_key = field->full_name() == "pawl.v1.AppendStreamRequest.key";
+  const std::string name = is_record_key ? "--record-key" : "--" + dashed_name(field->name());
+  if (name.ends_with("-ms")) {
     syntax.flags.push_back({name.substr(0, name.size() - 3), field,
                             name.ends_with("-at-ms") ? Notation::UnixMilliseconds : Notation::Duration});
-  const auto add_notations = [&](const std::string& stem, bool is_listed) {
-    // Beside a KEY argument, --key is the idempotency key, as in the sequence and lock commands.
-    if (stem != "--key" || std::ranges::count(syntax.positionals, field) == 0)
-      syntax.flags.push_back({stem, field, Notation::Plain, is_listed});
-    if (field->type() != pb::FieldDescriptor::TYPE_BYTES) return;
-    syntax.flags.push_back({stem + "-file", field, Notation::File, is_listed});
-    syntax.flags.push_back({stem + "-base64", field, Notation::Base64, is_listed});
-  };
-  const bool is_record_key = field->full_name() == "pawl.v1.AppendStreamRequest.key";
-  if (is_record_key) add_notations("--record-key", true);
-  add_notations(name, !is_record_key && !name.ends_with("-ms"));
+    return;
+  }
+  // Beside a KEY argument, --key could be mistaken for the idempotency key.
+  if (name != "--key" || std::ranges::count(syntax.positionals, field) == 0)
+    syntax.flags.push_back({name, field, Notation::Plain});
+  if (field->type() != pb::FieldDescriptor::TYPE_BYTES) return;
+  syntax.flags.push_back({name + "-file", field, Notation::File});
+  syntax.flags.push_back({name + "-base64", field, Notation::Base64});
 }
 
 StoreSyntax derive_syntax(const pb::MethodDescriptor& method, const std::string& command) {
@@ -180,8 +178,7 @@ std::string store_help(const StoreSyntax& syntax) {
     if (std::ranges::count(syntax.positionals, field) > 0)
       forms.push_back(absl::AsciiStrToUpper(field->name()));
     for (const StoreFlag& flag : syntax.flags)
-      if (flag.field == field && flag.is_listed)
-        forms.push_back(flag.name + std::string(placeholder_of(flag)));
+      if (flag.field == field) forms.push_back(flag.name + std::string(placeholder_of(flag)));
     if (!forms.empty()) describe(fmt::format("{}", fmt::join(forms, ", ")), comment_of(*field));
   }
   if (syntax.step == nullptr) describe("--times N", "Exit after this many events.");

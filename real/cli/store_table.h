@@ -20,8 +20,6 @@ struct StoreFlag {
   std::string name;
   const pb::FieldDescriptor* field = nullptr;
   Notation notation = Notation::Plain;
-  /// False for an earlier spelling, which works but is left out of help.
-  bool is_listed = true;
 };
 
 struct StoreSyntax {

@@ -27,15 +27,22 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return cost[a.size()][b.size()];
 }
 
+/// Counts as one edit: `next` for `next-sequence`, `--key` for `--script-key`, or `--ttl-ms` for `--ttl`.
+bool differs_by_a_part(std::string_view typed, const std::string& word) {
+  if (word.starts_with(std::string(typed) + "-")) return true;
+  return typed.starts_with("--") && word != typed &&
+         (word.ends_with(typed.substr(1)) || typed.starts_with(word + "-"));
+}
+
 }  // namespace
 
 std::string did_you_mean(std::string_view typed, std::span<const std::string> known) {
   std::size_t best = typed.size() > 6 ? 2 : 1;
   std::vector<std::string_view> closest;
   for (const std::string& word : known) {
-    if (typed.size() > word.size() + best) continue;
-    // The first part of a word, such as `next`, counts as one edit.
-    const std::size_t distance = word.starts_with(std::string(typed) + "-") ? 1 : edit_distance(typed, word);
+    const bool is_similar = differs_by_a_part(typed, word);
+    if (!is_similar && typed.size() > word.size() + best) continue;
+    const std::size_t distance = is_similar ? 1 : edit_distance(typed, word);
     if (distance < best) closest.clear();
     best = std::min(best, distance);
     if (distance == best && closest.size() < kSuggestionsMax) closest.emplace_back(word);

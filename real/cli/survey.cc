@@ -90,11 +90,9 @@ GroupSurvey survey_group(int id, std::uint64_t baseline, const v1::StatusReply& 
     const bool follows = own.leader_id() != 0 && own.term() == view.term() && !own.elsewhere();
     const bool is_current = node.problem.empty() && follows && lag == 0 && !own.catching_up();
     if (is_current && votes && group.leader != 0) group.in_sync.insert(member.id());
-    // An old release does not report whether it is the node that is being promoted.
-    const bool may_be_joining = cluster.changing() && node.status.supported_level() == 0;
     const bool awaits_vote = should_vote && (!votes || std::ranges::count(own.nodes(), member.id()) == 0);
     ++node.groups;
-    if (is_current && !awaits_vote && !may_be_joining) continue;
+    if (is_current && !awaits_vote) continue;
     ++node.groups_behind;
     node.lag += std::max<std::uint64_t>(lag, 1);
   }

@@ -22,8 +22,6 @@ machine::Outcome SuspendedSequences::call(client::Content content) {
 std::expected<std::uint64_t, Error> SuspendedSequences::read_mark() {
   const machine::Outcome outcome = call(machine::Query{store::operation(
       {store::GetKeyRequest{.space = recovery::kSuspensionSpace, .key = recovery::kKnownSequences}})});
-  // Feature level 1 has no keys.
-  if (!outcome && outcome.error().code == ErrorCode::Unsupported) return mark_ = 0;
   if (!outcome) return std::unexpected(outcome.error());
   const auto& entry = store::reply_as<store::GetKeyReply>(*outcome)->entry;
   return mark_ = entry ? recovery::parse_mark(entry->value.view()) : 0;

@@ -51,7 +51,7 @@ std::expected<void, std::string> take_options(Unread& words, Command& command) {
       continue;
     }
     const std::string& option = words[words.size() - 2];
-    const bool is_key = (option == "--key" || option == "--idempotency-key") && !command.key;
+    const bool is_key = option == "--idempotency-key" && !command.key;
     if (!is_key && (option != "--guard" || command.guard)) break;
     if (auto valid = require_utf8(words.back()); !valid) return valid;
     const std::string& value = words.back();

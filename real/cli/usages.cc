@@ -60,13 +60,12 @@ constexpr std::array<Usage, 42> kUsages{{
     {Verb::Lock, "lock",
      "NAME [LEASE] [--wait DURATION] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] "
      "[--idempotency-key TEXT] "
-     "[--in-memory] [--ephemeral] [-- COMMAND...]",
+     "[--in-memory] [-- COMMAND...]",
      "acquire a lock (default lease 30s); --wait queues for it; --slots allows N holders; --shared "
      "shares it with other --shared holders; --guard attaches it to a session lock, and without LEASE it "
      "lasts as long as that lock; with COMMAND, hold the lock while COMMAND runs, then release it; "
      "--in-memory takes a lock that only the leader's memory holds (lease at most 10s), and that a leader "
-     "change "
-     "ends; --ephemeral has no effect: the lock is persistent unless you give --in-memory"},
+     "change ends"},
     {Verb::Lock, kElect, "NAME [LEASE] [--owner OWNER] [--in-memory] -- COMMAND...",
      "wait without a timeout to win the election NAME, then run COMMAND; watch-lock shows the winner"},
     {Verb::ExtendLock, "extend-lock",

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "core/base/feature_level.h"
 #include "real/cli/health.h"
 
 namespace pawl::real::cli {
@@ -53,9 +52,6 @@ std::vector<std::string> zone_warnings(const Survey& survey) {
   if (zones.empty()) return {};
   const v1::StatusReply& status = reference_status(survey);
   std::vector<std::string> warnings;
-  if (status.feature_level() < kUndoLevel)
-    warnings.push_back(fmt::format(
-        "placement ignores zones below feature level {}; run `pawl upgrade finalize`", kUndoLevel));
   for (const auto& [id, node] : survey.nodes)
     if (node.responds && node.status.zone().empty())
       warnings.push_back(fmt::format("node {} has no zone; start it with --zone NAME", id));

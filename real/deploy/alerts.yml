@@ -115,7 +115,7 @@ groups:
           summary: A limit that refuses requests is over 80% used.
 
       - alert: PawlFileDescriptorsLow
-        expr: pawl_open_files / pawl_open_files_max > 0.8
+        expr: process_open_fds / process_max_fds > 0.8 and pawl_ready
         for: 5m
         labels: {severity: warning}
         annotations:

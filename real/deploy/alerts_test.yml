@@ -184,10 +184,14 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'pawl_open_files{instance="good"}', values: '80+0x30'}
-      - {series: 'pawl_open_files{instance="bad"}', values: '81+0x30'}
-      - {series: 'pawl_open_files_max{instance="good"}', values: '100+0x30'}
-      - {series: 'pawl_open_files_max{instance="bad"}', values: '100+0x30'}
+      - {series: 'process_open_fds{instance="good"}', values: '80+0x30'}
+      - {series: 'process_open_fds{instance="bad"}', values: '81+0x30'}
+      - {series: 'process_max_fds{instance="good"}', values: '100+0x30'}
+      - {series: 'process_max_fds{instance="bad"}', values: '100+0x30'}
+      - {series: 'pawl_ready{instance="good"}', values: '1+0x30'}
+      - {series: 'pawl_ready{instance="bad"}', values: '0+0x30'}
+      - {series: 'process_open_fds{instance="not-pawl"}', values: '81+0x30'}
+      - {series: 'process_max_fds{instance="not-pawl"}', values: '100+0x30'}
     alert_rule_test:
       - {alertname: PawlFileDescriptorsLow, eval_time: 4m}
       - alertname: PawlFileDescriptorsLow

@@ -6,8 +6,6 @@
 
 namespace pawl::real {
 
-/// `self` is the node's member ID, and `directory_level` the feature level of its data directory.
-void screen_requests(ClientRequests& requests, const node::Node& node, NodeId self,
-                     FeatureLevel directory_level, Instant now);
+void screen_requests(ClientRequests& requests, const node::Node& node, Instant now);
 
 }  // namespace pawl::real

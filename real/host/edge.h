@@ -39,8 +39,6 @@ struct Answered {
   std::uint64_t groups = 1;
   /// Access control refused the request, on any thread, before it reached the node.
   bool is_denial = false;
-  /// The highest that this node knows to be logged.
-  FeatureLevel level = kBaseLevel;
 };
 
 /// With more groups than this, metrics, INFO and the log give only totals.
@@ -64,7 +62,7 @@ struct GroupStatus {
   bool is_catching_up = false;
   /// This node leads the group, and a replica is disconnected, far behind or not a voter yet.
   bool is_under_replicated = false;
-  FeatureLevel level = kBaseLevel;
+  FeatureLevel level = kOldestLevel;
   /// Keys of the default space, and keys and sequences with a time to live in any space.
   std::uint64_t default_keys = 0;
   std::uint64_t expiring_keys = 0;
@@ -112,7 +110,7 @@ struct Lineage {
   std::uint64_t life = 0;
   /// What it waits for before it is a member, for people; empty: it is one.
   std::string waiting;
-  FeatureLevel directory_level = kBaseLevel;
+  FeatureLevel directory_level = kOldestLevel;
 };
 
 struct NodeStatus {
@@ -136,7 +134,7 @@ struct NodeStatus {
   std::vector<GroupStatus> groups{};
   std::uint64_t replicas = 0;
   /// The lowest committed level of any group.
-  FeatureLevel level = kBaseLevel;
+  FeatureLevel level = kOldestLevel;
   bool is_ready = false;
   std::uint64_t cache_bytes = 0;
   /// As in node::ClockReport.

@@ -110,7 +110,7 @@ EventLine line_of(const node::HoldNotice& it) {
                         it.number, it.keys)};
   return {LogLevel::Warn,
           log_message("a transaction has held its keys for a long time hold={} keys={} remedy=\"restore the "
-                      "quorum of every group; below feature level 3, finalize the upgrade\"",
+                      "quorum of every group\"",
                       it.number, it.keys)};
 }
 

@@ -48,8 +48,7 @@ Host::Host(boost::asio::io_context& loop, HostSettings settings, const node::Opt
       sender_({settings_.cluster, settings_.self}, node_, cache_, log),
       requests_(meter_, pacing_, tracer_,
                 [this](machine::Outcome&& outcome, NodeId leader) {
-                  return Answered{std::move(outcome), leader, client_addresses(leader),
-                                  group_count(),      false,  highest_level()};
+                  return Answered{std::move(outcome), leader, client_addresses(leader), group_count()};
                 }),
       events_(settings_.self, log) {
   meter_.expect_groups(group_count());
@@ -158,9 +157,7 @@ bool Host::admit_requests(Instant now) {
     return false;
   if (const std::string& reason = mail_->yield_reason(); !reason.empty())
     requests_.refuse_if([&](const node::Ask&) { return Error{ErrorCode::NotLeader, reason}; }, now);
-  const bool has_all_levels = raft().members().level >= kSupportedLevel;
-  screen_requests(requests_, node_, options_.raft.self, has_all_levels ? kSupportedLevel : directory_level(),
-                  now);
+  screen_requests(requests_, node_, now);
   requests_.move_to(inputs_, group_count() > 1, now);
   return true;
 }

@@ -117,10 +117,8 @@ class Host final : public Edge {
   FeatureLevel directory_level() const { return mail_->lineage().directory_level; }
   /// How long requests wait for the first election.
   Duration leader_wait() const { return options_.raft.election_timeout * 4; }
-  /// Whether requests may use the level. During finalization the data directory has it before any log does.
-  bool serves_level(FeatureLevel level) const {
-    return raft().members().level >= level || level_gate_.waits_for(level) || highest_level() >= level;
-  }
+  /// Whether requests wait until the level of the data directory is logged.
+  bool awaits_level() const { return level_gate_.is_closed(); }
   const node::Group& group(GroupId id) const { return node_.group(id); }
   void set_volume(const node::Volume& volume) { node_.set_volume(volume); }
   const node::DiskQuota& disk_quota() const { return node_.disk_quota(); }

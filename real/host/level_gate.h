@@ -1,6 +1,6 @@
 #pragma once
 // A new cluster raises the level of its data directories at bootstrap, and logs the level after its first
-// election (core/identity/finalization.cc). Clients must not see the base level in between.
+// election (core/identity/finalization.cc). Clients must not see a lower level in between.
 
 #include "core/node/node.h"
 
@@ -18,14 +18,13 @@ class LevelGate {
   }
   /// While the gate is closed, requests wait and the node is not ready.
   bool is_closed() const { return closed_until_ != kNever; }
-  bool waits_for(FeatureLevel level) const { return is_closed() && level_ >= level; }
   Instant wake_at() const { return closed_until_; }
 
  private:
   /// A member that is down or was rolled back can delay the level indefinitely.
   static constexpr Duration kWaitMax = seconds(5);
 
-  FeatureLevel level_ = kBaseLevel;
+  FeatureLevel level_ = kOldestLevel;
   Instant closed_until_ = kNever;
 };
 

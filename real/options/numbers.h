@@ -86,7 +86,7 @@ struct NumberOption {
 };
 
 inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
-    {"bootstrap-level", &Numbers::bootstrap_level, kBaseLevel, kSupportedLevel,
+    {"bootstrap-level", &Numbers::bootstrap_level, kOldestLevel, kSupportedLevel,
      "feature level of a new cluster; to allow a rollback, give all initial members the older release's "
      "highest level"},
     {"election-ms", &Numbers::election_ms, 50, 60'000,

@@ -43,7 +43,7 @@ class KeptCluster {
   identity::CommandLine line_;
   identity::KnownCluster known_;
   identity::Bootstrap bootstrap_ = identity::Bootstrap::Held;
-  FeatureLevel bootstrap_level_ = kBaseLevel;
+  FeatureLevel bootstrap_level_ = kOldestLevel;
 };
 
 }  // namespace pawl::real

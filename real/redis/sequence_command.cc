@@ -93,17 +93,6 @@ std::optional<Options> read_options(const Command& command, std::size_t at,
   return options;
 }
 
-Read read_increment(const Command& command, machine::OnMissing on_missing) {
-  const bool has_count = is_word(command[0], "INCRBY");
-  const auto options = read_options(command, has_count ? 3 : 2, {"GUARD", "KEY"});
-  if (!options) return std::unexpected(wrong_arity(*find_command(command[0])));
-  const auto count = has_count ? read_integer(command[2]) : std::optional<std::int64_t>(1);
-  if (!count) return no_integer();
-  return one(Request{options->key, machine::SequenceReserve{std::string(command[1]), *count, on_missing},
-                     options->guard},
-             Shape::LastNumber);
-}
-
 Read read_create(const Command& command) {
   const auto options =
       read_options(command, 2, {"INITIAL", "INCREMENT", "MIN", "MAX", "CYCLE", "CLOCK", "KEY", "GUARD"});
@@ -203,78 +192,36 @@ Read read_list(const Command& command) {
              options->with_values ? Shape::PageOfValues : Shape::Page);
 }
 
-/// One look or one delete for each name.
-template <class Each>
-Read read_names(const Command& command, Shape shape, Join join, const Each& each) {
-  SequenceCommand read{.content = each(command[1]), .shape = shape, .join = join, .more = {}};
-  for (std::size_t i = 2; i < command.size(); ++i) read.more.push_back(each(command[i]));
-  return read;
-}
-
-node::Ask look_at(std::string_view name) { return machine::Query{machine::SequenceGet{std::string(name)}}; }
-
-node::Ask remove(std::string_view name) { return Request{{}, machine::SequenceDelete{std::string(name)}}; }
-
-template <Shape kShape, Join kJoin = Join::Each>
-Read read_looks(const Command& command) {
-  return read_names(command, kShape, kJoin, look_at);
-}
-
-/// Who writes a guard must not have it taken for three more names.
-Read read_removes(const Command& command) {
-  const bool is_guarded = command.size() > 4 && is_word(command[command.size() - 3], "GUARD");
-  Read read = read_names(command, Shape::IsThere, Join::Sum, remove);
-  if (!is_guarded) return read;
-  auto& guard = std::get<Request>(read->content).guard = read_guard(command, command.size() - 2);
-  if (!guard) return std::unexpected(wrong_words(command));
-  read->more.erase(read->more.end() - 3, read->more.end());
-  return read;
+Read read_get(const Command& command) {
+  return one(machine::Query{machine::SequenceGet{std::string(command[1])}}, Shape::Details);
 }
 
 struct Known {
   std::string_view name;
-  Read (*read)(const Command&, machine::OnMissing);
+  Read (*read)(const Command&);
 };
 
-/// For all that does not depend on how INCR is configured.
-template <Read (*kRead)(const Command&)>
-Read plain(const Command& command, machine::OnMissing) {
-  return kRead(command);
-}
-
-constexpr std::array kKnown =
-    std::to_array<Known>({{"INCR", read_increment},
-                          {"GET", plain<read_looks<Shape::CurrentOrNil>>},
-                          {"INCRBY", read_increment},
-                          {"SEQ.NEXT", plain<read_reserve>},
-                          {"SEQ.RESERVE", plain<read_reserve>},
-                          {"SEQ.BATCH", plain<read_batch>},
-                          {"SEQ.CREATE", plain<read_create>},
-                          {"TS.NEXT", plain<read_time>},
-                          {"SEQ.GET", plain<read_looks<Shape::Details>>},
-                          {"SEQ.DELETE", plain<read_delete>},
-                          {"SEQ.ALTER", plain<read_alter>},
-                          {"SEQ.LIST", plain<read_list>},
-                          {"LOCK.ACQUIRE", plain<read_lock_command>},
-                          {"LOCK.AWAIT", plain<read_lock_command>},
-                          {"LOCK.RENEW", plain<read_lock_command>},
-                          {"LOCK.RELEASE", plain<read_lock_command>},
-                          {"LOCK.GET", plain<read_lock_command>},
-                          {"LOCK.INFO", plain<read_lock_command>},
-                          {"LOCK.LIST", plain<read_lock_list>},
-                          {"LEASE.GRANT", plain<read_lease_command>},
-                          {"LEASE.KEEPALIVE", plain<read_lease_command>},
-                          {"LEASE.REVOKE", plain<read_lease_command>},
-                          {"LEASE.TTL", plain<read_lease_command>},
-                          {"LEASE.LIST", plain<read_lock_list>},
-                          {"DEL", plain<read_removes>},
-                          {"UNLINK", plain<read_removes>},
-                          {"EXISTS", plain<read_looks<Shape::IsThere, Join::Sum>>},
-                          {"TOUCH", plain<read_looks<Shape::IsThere, Join::Sum>>},
-                          {"MGET", plain<read_looks<Shape::CurrentOrNil, Join::Array>>},
-                          {"TYPE", plain<read_looks<Shape::TypeName>>},
-                          {"TTL", plain<read_looks<Shape::TimeToLive>>},
-                          {"PTTL", plain<read_looks<Shape::TimeToLive>>}});
+constexpr std::array kKnown = std::to_array<Known>({{"SEQ.NEXT", read_reserve},
+                                                    {"SEQ.RESERVE", read_reserve},
+                                                    {"SEQ.BATCH", read_batch},
+                                                    {"SEQ.CREATE", read_create},
+                                                    {"TS.NEXT", read_time},
+                                                    {"SEQ.GET", read_get},
+                                                    {"SEQ.DELETE", read_delete},
+                                                    {"SEQ.ALTER", read_alter},
+                                                    {"SEQ.LIST", read_list},
+                                                    {"LOCK.ACQUIRE", read_lock_command},
+                                                    {"LOCK.AWAIT", read_lock_command},
+                                                    {"LOCK.RENEW", read_lock_command},
+                                                    {"LOCK.RELEASE", read_lock_command},
+                                                    {"LOCK.GET", read_lock_command},
+                                                    {"LOCK.INFO", read_lock_command},
+                                                    {"LOCK.LIST", read_lock_list},
+                                                    {"LEASE.GRANT", read_lease_command},
+                                                    {"LEASE.KEEPALIVE", read_lease_command},
+                                                    {"LEASE.REVOKE", read_lease_command},
+                                                    {"LEASE.TTL", read_lease_command},
+                                                    {"LEASE.LIST", read_lock_list}});
 
 const Known* find(std::string_view name) {
   for (const Known& known : kKnown) {
@@ -287,12 +234,12 @@ const Known* find(std::string_view name) {
 
 bool is_sequence_command(std::string_view name) { return find(name) != nullptr; }
 
-Read read_sequence_command(const Command& command, machine::OnMissing on_missing) {
+Read read_sequence_command(const Command& command) {
   const Known* known = find(command[0]);
   if (known == nullptr) return std::unexpected(unknown_command(command[0]));
   const CommandFacts* facts = find_command(command[0]);
   if (!facts->takes(command.size())) return std::unexpected(wrong_arity(*facts));
-  return known->read(command, on_missing);
+  return known->read(command);
 }
 
 std::optional<machine::Step> step_of(node::Ask&& content) {

@@ -37,10 +37,8 @@ inline SequenceCommand one(node::Ask content, Shape shape) {
 /// Whether `name` is a command of this kind, in any mixture of cases.
 bool is_sequence_command(std::string_view name);
 
-/// What the command asks for; `on_missing` is what INCR does with a name that is not there. The error is a
-/// whole error answer ("ERR ...") that says how to write it.
-std::expected<SequenceCommand, std::string> read_sequence_command(const Command& command,
-                                                                  machine::OnMissing on_missing);
+/// What the command asks for. The error is a whole error answer ("ERR ...") that says how to write it.
+std::expected<SequenceCommand, std::string> read_sequence_command(const Command& command);
 
 /// The ask as a step of a transaction; nothing if it cannot be one: it has a key, or lists.
 std::optional<machine::Step> step_of(node::Ask&& content);

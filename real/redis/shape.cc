@@ -112,12 +112,8 @@ std::int64_t time_left(const machine::Locked& locked) {
 /// What shapes say that know an answer to "there is none"; false: it is an error.
 bool add_missing(std::string& out, Shape shape, Protocol protocol) {
   switch (shape) {
-    case Shape::LockOrNil:
-    case Shape::CurrentOrNil: add_nil(out, protocol); return true;
-    case Shape::IsThere: add_integer(out, 0); return true;
-    case Shape::TypeName: add_simple(out, "none"); return true;
-    case Shape::TimeLeft:
-    case Shape::TimeToLive: add_integer(out, -2); return true;
+    case Shape::LockOrNil: add_nil(out, protocol); return true;
+    case Shape::TimeLeft: add_integer(out, -2); return true;
     default: return false;
   }
 }
@@ -144,18 +140,12 @@ void add_outcome(std::string& out, Shape shape, const machine::Outcome& outcome,
     case Shape::Range: add_range(out, as<machine::Reserved>(*outcome), protocol); break;
     case Shape::IsNew: add_integer(out, as<machine::Created>(*outcome).is_new ? 1 : 0); break;
     case Shape::Gone: add_simple(out, "OK"); break;
-    case Shape::CurrentOrNil:
-      add_bulk(out, std::to_string(as<machine::Found>(*outcome).sequence.current));
-      break;
     case Shape::Details: add_details(out, as<machine::Found>(*outcome).sequence, protocol); break;
     case Shape::Page:
     case Shape::PageOfValues:
       add_page(out, as<machine::Listed>(*outcome), shape == Shape::PageOfValues);
       break;
     case Shape::Claims: add_claims(out, as<machine::LocksListed>(*outcome), protocol); break;
-    case Shape::IsThere: add_integer(out, 1); break;
-    case Shape::TypeName: add_simple(out, "string"); break;
-    case Shape::TimeToLive: add_integer(out, -1); break;
     case Shape::TimeLeft: add_integer(out, time_left(as<machine::Locked>(*outcome))); break;
     case Shape::GoesOn: add_integer(out, 1); break;
     case Shape::Token: add_integer(out, token_of(*outcome)); break;
@@ -172,12 +162,6 @@ void add_joined(std::string& out, Join join, std::span<const std::string> parts)
       out += *error;
       return;
     }
-  }
-  if (join == Join::Sum) {
-    std::int64_t sum = 0;
-    for (const std::string& part : parts) sum += part.starts_with(":1") ? 1 : 0;
-    add_integer(out, sum);
-    return;
   }
   if (join == Join::Array) add_array(out, parts.size());
   for (const std::string& part : parts) out += part;

@@ -15,17 +15,13 @@ enum class Shape : std::uint8_t {
   Range,         ///< SEQ.RESERVE: first, last, count, increment, revision
   IsNew,         ///< SEQ.CREATE: 1 if it was made, 0 if it was there already
   Gone,          ///< SEQ.DELETE, SEQ.ALTER: OK
-  CurrentOrNil,  ///< GET: the last number as a string; nil if there is no such sequence
   Details,       ///< SEQ.GET: every field
   Page,          ///< SEQ.LIST: where to go on (empty: nowhere), and the names
   PageOfValues,  ///< the same WITHVALUES: behind each name its last number
-  IsThere,       ///< EXISTS, DEL: 1 if there is such a sequence, or was; else 0
-  TypeName,      ///< TYPE: string or none
   Token,         ///< LOCK.ACQUIRE, LOCK.RENEW: the token, of the holding or the place in line
   IsHeld,        ///< LOCK.AWAIT: 1 if the turn has come, 0 in line
   LockOrNil,     ///< LOCK.GET: token, owner and lease in ms; nil if nobody holds it
   Claims,        ///< LOCK.LIST: where to go on (empty: nowhere), and the claims with all their fields
-  TimeToLive,    ///< TTL: -1 if there is such a sequence, else -2
   TimeLeft,      ///< LEASE.TTL: of a lock, in ms; -1 if it ends with its session alone, -2 if there is none
   GoesOn,        ///< LEASE.KEEPALIVE: 1, or 0 if it is over
 };
@@ -34,7 +30,6 @@ enum class Shape : std::uint8_t {
 enum class Join : std::uint8_t {
   Each,   ///< one behind the other: a command each
   Array,  ///< an array of them
-  Sum,    ///< the sum of their numbers
   Last,   ///< of the steps of a transaction: that of the last one
 };
 

@@ -136,7 +136,7 @@ void Attempt::call_on_keys(const resp::Command& command, const resp::CommandFact
 void Attempt::call_on_sequences(const resp::Command& command, std::string& out) {
   if (!job_.scope.is_default())
     return resp::add_error(out, std::string("ERR ") + transactions::kScopeHasNoSequences);
-  auto plan = resp::read_sequence_command(command, job_.on_missing);
+  auto plan = resp::read_sequence_command(command);
   if (!plan) return resp::add_error(out, plan.error());
   plan->more.insert(plan->more.begin(), std::move(plan->content));
   std::vector<machine::Step> steps;

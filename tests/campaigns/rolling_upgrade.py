@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Upgrades real nodes of an earlier release one at a time under load, rolls them back, upgrades again and finalizes.
+"""Upgrades real nodes of the last release one at a time under load, rolls them back, upgrades again and finalizes.
 
 --old DIR is required: the directory of the programs of an earlier release. If that release supports the
 same feature level as --bin, there is nothing to finalize, and the stories about finalization are skipped.
@@ -26,7 +26,6 @@ STEP = 100
 COMPACTION_STEPS_MAX = 1000
 BUSY = (NAMES[0], NAMES[7])
 WRITERS = (NAMES[3], NAMES[11])
-STORE_LEVEL = 2
 
 
 class Version(typing.NamedTuple):
@@ -46,13 +45,12 @@ def version_of(programs, cli_programs, folder):
 class Counters:
     """One client for each group. It retries under an idempotency key, so it must receive exactly 1, 2, 3 and so on.
 
-    With `with_keys`, two clients first store each number in their own group and in group 0, so that the
+    Two clients first store each number in their own group and in group 0, so that the
     snapshots that one version sends to the other hold keys, their history and transactions.
     """
 
-    def __init__(self, cluster, with_keys):
+    def __init__(self, cluster):
         self.cluster = cluster
-        self.with_keys = with_keys
         self.counts = dict.fromkeys(NAMES, 0)
         self.stopping = threading.Event()
         self.pool = concurrent.futures.ThreadPoolExecutor(len(NAMES))
@@ -74,7 +72,7 @@ class Counters:
                 with probe.Connection(self.cluster.nodes[attempt % len(self.cluster.nodes)].resp, 5) as connection:
                     while not self.stopping.wait(0 if name in BUSY else 0.1):
                         expected = self.counts[name] + 1
-                        if self.with_keys and name in WRITERS:
+                        if name in WRITERS:
                             connection.ask("MSET", *(word for key in keys_of(name) for word in (key, str(expected))))
                         number = connection.ask("SEQ.NEXT", name, "CREATE", "KEY", f"{name}-{expected}")
                         require(number == expected, f"{name} issued {number}, expected {expected}")
@@ -126,7 +124,7 @@ def roll(cluster, counters, version):
         counters.advance()
         cluster.check_alive()
         log = log_of(node)[logged:]
-        require("installed snapshot" in log or "leader's state" in log, f"node {node.id} needed no snapshot")
+        require("installed snapshot" in log, f"node {node.id} needed no snapshot")
         print(f"  node {node.id} runs {node.command[0]}; {sum(counters.counts.values())} numbers issued", flush=True)
 
 
@@ -134,10 +132,8 @@ def upgrade_and_roll_back(old, new, folder):
     with Operated(new.programs, folder, 3, *FLAGS) as cluster:
         for node in cluster.nodes:
             start_with(node, old)
-        with Counters(cluster, with_keys=old.level >= STORE_LEVEL) as counters:
+        with Counters(cluster) as counters:
             counters.advance()
-            if old.level == 1:
-                cluster.expect("upgrade finalize", 1, "does not support")
             for version in (new, old, new):
                 roll(cluster, counters, version)
             cluster.expect("--timeout 60 upgrade finalize", 0)
@@ -147,7 +143,7 @@ def upgrade_and_roll_back(old, new, folder):
         levels = [it["feature_level"] for it in cluster.query("upgrade status")["nodes"]]
         require(levels == [new.level] * 3, f"a level was lost: {levels}")
         for name, count in counters.counts.items():
-            if counters.with_keys and name in WRITERS:
+            if name in WRITERS:
                 values = probe.ask_once(cluster.nodes[0].resp, "MGET", *keys_of(name))
                 require(values in ([str(count)] * 2, [str(count + 1)] * 2), f"{name} counted {count}, stored {values}")
             for number in (1, count, count + 1):
@@ -174,7 +170,7 @@ def old_version_is_refused(old, new, folder):
         shutil.rmtree(third.data)
         cluster.start()
         wait_for(lambda: "upgrade the older pawld" in log_of(first), "no refusal")
-        wait_for(lambda: re.search(r"upgrade the older pawld|version \d", log_of(third)), "node 3 gave no reason")
+        wait_for(lambda: "upgrade the older pawld" in log_of(third), "node 3 gave no reason")
         cluster.expect_next(2)
         terminate(third)
         start_with(third, new)
@@ -214,8 +210,7 @@ def five_keep_their_placement(old, new, folder):
         for node in cluster.nodes:
             start_with(node, old)
         before = placement()
-        replicas = 3 if old.level == 1 else 5
-        require(all(len(it) == replicas for it in before[1:]), f"unexpected placement of the old release: {before}")
+        require(all(len(it) == 5 for it in before[1:]), f"unexpected placement of the old release: {before}")
         for node in cluster.nodes:
             terminate(node)
             start_with(node, new)

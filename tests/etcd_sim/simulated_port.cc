@@ -28,7 +28,7 @@ void SimulatedLoop::run_until(const std::function<bool()>& is_done) {
       const std::optional<machine::Outcome>& outcome = me_.outcome_of(request.first);
       if (outcome && !*outcome && lacks_resources(outcome->error().code)) last_refusal_ = me_.now();
       const node::Options& options = me_.run().options;
-      if (outcome) request.second({*outcome, kNobody, {}, options.groups, false, options.raft.members.level});
+      if (outcome) request.second({*outcome, kNobody, {}, options.groups});
       return outcome.has_value();
     });
     while (!work_.empty() && work_.begin()->first <= monotonic()) work_.extract(work_.begin()).mapped()();

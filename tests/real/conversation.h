@@ -73,7 +73,8 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
   const std::string& unread() const { return unread_; }
 
   NodeStatus view;
-  FeatureLevel level = kSupportedLevel;
+  /// Whether the local replica lets GETs share a request.
+  bool shares_reads = true;
   /// What the local replica reports for every key.
   std::optional<std::size_t> replica_value_size = 0;
   /// Not answered yet.
@@ -120,15 +121,11 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
     return member == kNobody ? "" : view.members[member.value - 1].client_addresses.resp;
   }
   bool can_serve() const override { return true; }
-  bool has_store() const override { return level > kBaseLevel; }
   std::optional<std::size_t> value_size(std::string_view /*space*/, std::string_view /*key*/) const override {
     return replica_value_size;
   }
-  bool reads_at_once(GroupId /*group*/, std::string_view /*key*/) const override {
-    return level >= kCleanupLevel;
-  }
+  bool reads_at_once(GroupId /*group*/, std::string_view /*key*/) const override { return shares_reads; }
   scripts::Runner& script_runner() override { return script_runner_; }
-  FeatureLevel feature_level() const override { return level; }
   void run_scripts(const api::CallContext& /*context*/, std::vector<scripts::JobPtr> jobs,
                    scripts::Runner::Done done) override {
     scripts::Controls controls;

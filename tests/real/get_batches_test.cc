@@ -13,9 +13,9 @@ namespace {
 
 TEST(GetBatches, ResponsesAreThoseOfSingleReads) {
   for (const std::size_t groups : {1U, 4U}) {
-    for (const FeatureLevel level : {kIsolationLevel, kCleanupLevel}) {
+    for (const bool shares_reads : {false, true}) {
       Conversation conversation(groups);
-      conversation.level = level;
+      conversation.shares_reads = shares_reads;
       conversation.talk("SET a 1\r\nSET empty \"\"\r\nINCRBY counter 41\r\nSET b 22\r\n");
       EXPECT_EQ(conversation.talk(
                     "GET a\r\nGET none\r\nGET empty\r\nSTRLEN b\r\nGET counter\r\nGET b\r\nGET a\r\n"),
@@ -46,10 +46,10 @@ TEST(GetBatches, AConnectionHasOneSharedRequestPendingOrOnlyItsOwn) {
                                                         {many.substr(0, 7 * 300)},
                                                         {many, many},
                                                         {many + "TTL a\r\n" + many}};
-  for (const FeatureLevel level : {kIsolationLevel, kCleanupLevel}) {
+  for (const bool shares_reads : {false, true}) {
     for (const auto& pieces : pipelines) {
       Conversation conversation(1);
-      conversation.level = level;
+      conversation.shares_reads = shares_reads;
       for (const std::string& piece : pieces) conversation.send(piece);
       const auto is_own = [](const auto& it) { return it.pipeline > node::kNoPipeline; };
       EXPECT_TRUE(conversation.asked.size() == 1 || std::ranges::all_of(conversation.asked, is_own));

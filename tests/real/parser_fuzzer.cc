@@ -40,7 +40,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (result.state != ParseState::Complete) return 0;
     if (result.consumed == 0 || result.consumed > bytes.size()) std::abort();
     if (!is_possible(command, bytes.substr(0, result.consumed))) std::abort();
-    if (command.size() > 0) (void)read_sequence_command(command, pawl::machine::OnMissing::Create);
+    if (command.size() > 0) (void)read_sequence_command(command);
     bytes.remove_prefix(result.consumed);
   }
 }

@@ -87,7 +87,7 @@ std::string read(const std::string& line) {
   const std::string bytes = line + "\r\n";
   Command command;
   EXPECT_EQ(parse(bytes, command).state, ParseState::Complete);
-  const auto result = read_sequence_command(command, machine::OnMissing::Create);
+  const auto result = read_sequence_command(command);
   if (!result) return result.error();
   const auto text_of = [](const node::Ask& ask) {
     return std::visit([](const auto& content) { return text(content); }, ask);
@@ -98,9 +98,6 @@ std::string read(const std::string& line) {
 }
 
 TEST(SequenceCommand, ReadsEveryOption) {
-  EXPECT_EQ(read("INCR a"), "reserve a 1 create");
-  EXPECT_EQ(read("incrby a 10"), "reserve a 10 create");
-  EXPECT_EQ(read("GET a"), "get a");
   EXPECT_EQ(read("SEQ.CREATE a"), "create a 0 1 - -");
   EXPECT_EQ(read("seq.create a initial -5 INCREMENT 2 MIN -5 MAX 9223372036854775807 CYCLE KEY k"),
             "create a -5 2 -5 9223372036854775807 cycle key=k");
@@ -115,9 +112,6 @@ TEST(SequenceCommand, ReadsEveryOption) {
   EXPECT_EQ(read("SEQ.ALTER a RESTART 24 MAX 30 NOCYCLE KEY k"), "alter a 24 - - 30 nocycle key=k");
   EXPECT_EQ(read("SEQ.NEXT a GUARD nightly 7 CREATE"), "reserve a 1 create while nightly:7");
   EXPECT_EQ(read("SEQ.DELETE a KEY k guard b 8"), "delete a while b:8 key=k");
-  EXPECT_EQ(read("DEL a b c"), "delete a, delete b, delete c");
-  EXPECT_EQ(read("MGET a b"), "get a, get b");
-  EXPECT_EQ(read("ttl a"), "get a");
   EXPECT_EQ(read("SEQ.LIST"), "list '' after '-' 100");
   EXPECT_EQ(read("SEQ.LIST PREFIX or AFTER orders LIMIT 10"), "list 'or' after 'orders' 10");
 }
@@ -184,21 +178,20 @@ TEST(SequenceCommand, SaysHowToWriteIt) {
     EXPECT_TRUE(answer.starts_with("ERR wrong arguments: use " + name)) << line << " -> " << answer;
   }
   // Clients of Redis compare this text.
-  for (const char* line : {"incr", "incr a b", "incrby a", "get", "seq.create", "seq.next", "seq.reserve a",
-                           "seq.get a b", "seq.delete", "seq.alter a", "mget", "del"}) {
+  for (const char* line :
+       {"seq.create", "seq.next", "seq.reserve a", "seq.get a b", "seq.delete", "seq.alter a"}) {
     const std::string name = std::string(line).substr(0, std::string(line).find(' '));
     EXPECT_TRUE(read(line).starts_with("ERR wrong number of arguments for '" + name + "' command")) << line;
   }
-  for (const char* line : {"INCRBY a 9223372036854775808", "INCRBY a 1.5", "SEQ.RESERVE a x",
-                           "SEQ.RESERVE a 9223372036854775808"}) {
+  for (const char* line : {"SEQ.RESERVE a 1.5", "SEQ.RESERVE a x", "SEQ.RESERVE a 9223372036854775808"}) {
     EXPECT_EQ(read(line), "ERR value is not an integer or out of range") << line;
   }
 }
 
 TEST(SequenceCommand, WordsAreEqualInAnyCase) {
-  EXPECT_TRUE(is_sequence_command("InCr"));
+  EXPECT_TRUE(is_sequence_command("Ts.nExt"));
   EXPECT_TRUE(is_sequence_command("seq.LIST"));
-  EXPECT_FALSE(is_sequence_command("INC"));
+  EXPECT_FALSE(is_sequence_command("SEQ.NEX"));
   EXPECT_FALSE(is_sequence_command("PING"));
 }
 

@@ -26,7 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 2, size - 2);
   const std::size_t cut = std::min<std::size_t>(data[1], bytes.size());
   Conversation conversation((data[0] & 1U) == 0 ? 1 : 3);
-  if ((data[0] & 64U) != 0) conversation.level = pawl::kBaseLevel;
+  conversation.shares_reads = (data[0] & 64U) == 0;
   std::string said =
       (data[0] & 2U) == 0 ? conversation.talk(bytes.substr(0, cut)) : conversation.send(bytes.substr(0, cut));
   if (data[0] >= 128)

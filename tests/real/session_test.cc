@@ -99,7 +99,8 @@ TEST_F(Sessions, NamesThatAreAskedForOneByOneAndWordsOfOwnCommandsAreBounded) {
   EXPECT_EQ(readable(one_.talk(command_bytes(words))), ":0");
   words.emplace_back("a");
   EXPECT_EQ(readable(one_.talk(command_bytes(words))), ":0") << "as one transaction";
-  one_.level = kBaseLevel;
+  words = {"LEASE.KEEPALIVE", "500"};
+  for (int i = 0; i <= 16'384; ++i) words.insert(words.end(), {"a", "1"});
   EXPECT_THAT(readable(one_.talk(command_bytes(words))), StartsWith("-ERR this command takes at most 16384"));
   words.resize(1024);
   words[0] = "INFO";
@@ -286,18 +287,6 @@ TEST(SessionsOfGroups, EachLeaderIsTheMasterOfItsSlots) {
   std::string info = told(four, "CLUSTER INFO");
   EXPECT_TRUE(comes_true([&] { return !(info += readable(four.talk(""))).empty(); }));
   EXPECT_THAT(info, AllOf(StartsWith("cluster_state:fail"), HasSubstr("cluster_slots_fail:4096")));
-}
-
-TEST(SessionsOfGroups, AtTheBaseLevelATransactionHasOnePartitionKey) {
-  Conversation four(4);
-  four.level = kBaseLevel;
-  EXPECT_THAT(told(four, "MULTI;INCR a;INCR b;EXEC"), StartsWith("+OK +QUEUED +QUEUED -CROSSSLOT "));
-  EXPECT_THAT(told(four, "SEQ.BATCH 2 a 1 b 1 CREATE"), StartsWith("-CROSSSLOT "));
-  EXPECT_THAT(told(four, "WATCH a b"), StartsWith("-CROSSSLOT "));
-  EXPECT_THAT(told(four, "UNWATCH;WATCH a;MULTI;INCR b;EXEC"), StartsWith("+OK +OK +OK +QUEUED -CROSSSLOT "));
-  EXPECT_EQ(told(four, "MGET a b"), "[nil nil]");
-  EXPECT_EQ(told(four, "WATCH a/x;MULTI;INCR {a}y;SEQ.BATCH 2 a 1 a/x 1 CREATE;EXEC"),
-            "+OK +OK +QUEUED +QUEUED [:1 [:1 :1]]");
 }
 
 TEST(SessionsOfGroups, ACommandOverSeveralGroupsRunsAlone) {

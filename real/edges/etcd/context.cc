@@ -51,9 +51,8 @@ Task<machine::Outcome> Context::read_replica(machine::Query query) {
 }
 
 Task<machine::Outcome> Context::write(machine::Operation operation) {
-  const auto make_key = backend.level >= kUndoLevel ? client::make_port_key : client::make_request_key;
-  return submit(machine::Request{make_key(backend.loop.wall() + backend.clock_lag, backend.choices),
-                                 std::move(operation)});
+  return submit(machine::Request{
+      client::make_port_key(backend.loop.wall() + backend.clock_lag, backend.choices), std::move(operation)});
 }
 
 Task<machine::Outcome> Context::write_repeatable(machine::Operation operation) {
@@ -76,7 +75,6 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
                                      start + timeout, caller);
     Answered answered = co_await completion.get();
     group_count = std::max(group_count, answered.groups);
-    backend.level = answered.level;
     if (answered.outcome && had_expired_key)
       backend.clock_lag = lag_behind(*answered.outcome, backend.loop.wall());
     if (answered.outcome) co_return std::move(answered.outcome);

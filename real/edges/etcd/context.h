@@ -36,8 +36,6 @@ struct Backend {
   /// Null if the node has no disk.
   ReclaimSpace reclaim_space{};
   int txn_operations_max = 0;
-  /// As of the latest response.
-  FeatureLevel level = kBaseLevel;
   /// Added to this node's clock in idempotency keys, once one has expired on arrival.
   Duration clock_lag{};
   bool is_sending_snapshot = false;

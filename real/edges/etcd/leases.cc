@@ -66,23 +66,14 @@ Task<Status> keep_alive(Context& context, pb::LeaseKeepAliveResponse& response) 
 Task<Status> find_attached_keys(Context& context, const Lease& lease,
                                 google::protobuf::RepeatedPtrField<std::string>& keys) {
   const machine::Guard session{lease_lock(lease.id), lease.token};
-  store::ScanKeysRequest scan{.space = kSpace, .omit_values = true, .of_session = session};
+  const store::ScanKeysRequest scan{.space = kSpace, .omit_values = true, .of_session = session};
   bool is_permitted = true;
   const KeyVisitor collect = [&](const store::KeyValue& entry) {
-    if (entry.session != session) return true;
     *keys.Add() = entry.key;
     context.memory.add(sizeof entry.key + entry.key.size());
     return is_permitted = context.permits(auth::Right::Read, key_range(entry.key, ""));
   };
-  Status status = co_await for_each_key(context, scan, collect);
-  // Below feature level 4, a leader may not know of the index.
-  for (bool needs_scan = status.code == Code::FailedPrecondition; needs_scan;
-       needs_scan = status == kCompacted) {
-    scan.of_session.reset();
-    keys.Clear();
-    context.memory.set(0);
-    status = co_await for_each_key(context, scan, collect);
-  }
+  const Status status = co_await for_each_key(context, scan, collect);
   if (!is_permitted) co_return kPermissionDenied;
   co_return status;
 }

@@ -6,10 +6,8 @@
 #include <array>
 
 #include "core/recovery/suspension.h"
-#include "real/base/memory.h"
 #include "real/edges/http/process_metrics.h"
 #include "real/edges/http/status_page.h"
-#include "real/net/descriptors.h"
 #include "real/tls/credentials.h"
 
 namespace pawl::real::http {
@@ -152,12 +150,6 @@ constexpr std::array kFigures = std::to_array<Figure>({
        return static_cast<std::uint64_t>(it.node.oldest_free_form_key.ns) /
               static_cast<std::uint64_t>(kSecond);
      }},
-    {"pawl_resident_memory_bytes", "gauge", "Resident memory of the process, in bytes.",
-     [](const NodeStatus&, const Meter&) { return resident_bytes(); }},
-    {"pawl_open_files", "gauge", "Number of open file descriptors, including sockets.",
-     [](const NodeStatus&, const Meter&) -> std::uint64_t { return count_descriptors().open; }},
-    {"pawl_open_files_max", "gauge", "Maximum number of open file descriptors.",
-     [](const NodeStatus&, const Meter&) -> std::uint64_t { return count_descriptors().max; }},
     {"pawl_peers_refused_total", "counter",
      "Number of peer connections closed because of an invalid handshake or message.",
      [](const NodeStatus& it, const Meter&) { return it.peers_refused; }},

@@ -34,10 +34,8 @@ bool may_succeed_alone(const Group& group, const Error& error) {
 }
 
 /// It goes through the log, and so keeps its place among changes.
-machine::Request look_in_log(const std::string& name, bool has_store) {
-  return {
-      {},
-      machine::Transaction{{}, {has_store ? machine::Step(value_read(name)) : machine::SequenceGet{name}}}};
+machine::Request look_in_log(const std::string& name) {
+  return {{}, machine::Transaction{{}, {value_read(name)}}};
 }
 
 std::string_view name_of(const node::Ask& ask) {
@@ -126,7 +124,7 @@ void Asks::seal() {
   for (Group& group : combiner_.take()) {
     machine::Request request =
         group.total == 0
-            ? look_in_log(group.name, has_store())
+            ? look_in_log(group.name)
             : machine::Request{{}, machine::SequenceReserve{group.name, group.total, on_missing()}};
     const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
     Origin origin = origin_of(group, command_count());
@@ -135,7 +133,7 @@ void Asks::seal() {
                 when_not_leader, std::move(origin));
       continue;
     }
-    machine::Request look = look_in_log(group.name, has_store());
+    machine::Request look = look_in_log(group.name);
     const std::uint64_t slot = mixed_.add({.group = std::move(group)});
     node_.ask({this, token_of(Of::NumbersOfMixed, slot)}, std::move(request), when_not_leader,
               std::move(origin));
@@ -150,8 +148,7 @@ void Asks::seal() {
 }
 
 void Asks::ask_look(Group group, Origin origin) {
-  machine::Query query =
-      has_store() ? machine::Query(value_read(group.name)) : machine::SequenceGet{group.name};
+  machine::Query query = value_read(group.name);
   const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
   node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader,
             std::move(origin));
@@ -192,7 +189,7 @@ void Asks::answer(GetBatch batch, const machine::Outcome& outcome) {
 void Asks::ask_one_by_one(const GetBatch& batch) {
   std::string_view keys = batch.keys;
   for (const auto& [responder, number] : batch.readers) {
-    Single single{responder, number, kWhole, Shape::CurrentOrNil, std::make_shared<GetAnswer>()};
+    Single single{responder, number, kWhole, {}, std::make_shared<GetAnswer>()};
     responder->set_repeating_gets(true);
     node_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))},
               machine::Query(value_read(store::unpack_key(keys))), node::WhenNotLeader::Forward,
@@ -293,7 +290,7 @@ void Asks::ask_one_by_one(const Group& group, const Share& share) {
     Single single{share.responder, share.answer, part, Shape::LastNumber};
     single.slot = slot_to_tell(group.name);
     if (share.by == 0) {
-      request = look_in_log(group.name, has_store());
+      request = look_in_log(group.name);
       single.then = std::make_shared<GetAnswer>();
     } else {
       single.then = std::make_shared<KeyAnswer>(replies::last_reserved, "");

@@ -104,10 +104,8 @@ class Asks final : public Asker {
   NodeStatus status() const { return node_.status(); }
   std::uint64_t group_count() const { return node_.group_count(); }
   bool redirects() const { return redirects_; }
-  bool has_store() const { return node_.has_store(); }
   machine::OnMissing on_missing() const {
-    return on_missing_ == machine::OnMissing::Create && has_store() ? machine::OnMissing::CreateOrAddToKey
-                                                                    : on_missing_;
+    return on_missing_ == machine::OnMissing::Create ? machine::OnMissing::CreateOrAddToKey : on_missing_;
   }
   bool incr_creates_key() const {
     return creates_keys_ && on_missing() == machine::OnMissing::CreateOrAddToKey;

@@ -47,12 +47,9 @@ bool SetAnswer::answer(const machine::Outcome& outcome, const Single& /*single*/
 }
 
 void add_get_outcome(std::string& out, const machine::Outcome& outcome, Protocol protocol) {
-  if (!outcome) return add_outcome(out, Shape::CurrentOrNil, outcome, protocol);
+  if (!outcome) return add_error(out, outcome.error());
   with_step_answers(*outcome, [&](std::span<const machine::StepAnswer> answers) {
-    if (std::holds_alternative<machine::StoreResult>(answers.front()))
-      return replies::value(out, {answers, protocol});
-    const auto* found = std::get_if<machine::Found>(&answers.front());
-    found != nullptr ? add_bulk(out, std::to_string(found->sequence.current)) : add_nil(out, protocol);
+    replies::value(out, {answers, protocol});
   });
 }
 

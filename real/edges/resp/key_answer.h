@@ -30,7 +30,7 @@ class SetAnswer final : public Continuation {
   bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
 };
 
-/// The reply to GET at either feature level, whether it was a query or the only step of a transaction.
+/// The reply to GET, whether it was a query or the only step of a transaction.
 void add_get_outcome(std::string& out, const machine::Outcome& outcome, Protocol protocol);
 
 class GetAnswer final : public Continuation {

@@ -69,13 +69,10 @@ bool NameReader::answer(const machine::Outcome& outcome, const Single& single, A
     names_.clear();
     for (const machine::Sequence& sequence : page->sequences) names_.push_back(sequence.name);
     more_ = page->more && !names_.empty();
-    if (asks.has_store()) {
-      asks.ask(single, key_query(), node::WhenNotLeader::Forward);
-      return false;
-    }
-  } else {
-    merge_keys(*outcome);
+    asks.ask(single, key_query(), node::WhenNotLeader::Forward);
+    return false;
   }
+  merge_keys(*outcome);
   if (take_page(names_, more_ && !names_.empty(), asks, out)) return true;
   asks.ask(single, query(names_.back()), node::WhenNotLeader::Forward);
   return false;

@@ -32,14 +32,10 @@ class NodeSide {
   virtual std::string address_of(NodeId member) const = 0;
   /// Whether somebody leads, or will soon.
   virtual bool can_serve() const = 0;
-  /// Whether requests may use the key/value store and span groups (feature level 2).
-  virtual bool has_store() const = 0;
-  /// The highest that requests may use.
-  virtual FeatureLevel feature_level() const = 0;
   /// The length of a key's value in the local replica, which may lag; none without a replica.
   virtual std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const = 0;
-  /// Whether a GET of the key may share a request with others: the cluster allows that, and by the local
-  /// replica it would wait neither for a transaction nor for the disk.
+  /// Whether a GET of the key may share a request with others: by the local replica it would wait
+  /// neither for a transaction nor for the disk.
   virtual bool reads_at_once(GroupId group, std::string_view key) const = 0;
   virtual scripts::Runner& script_runner() = 0;
   /// As scripts::Submission. `done` is called on the loop's thread.

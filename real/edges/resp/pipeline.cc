@@ -130,7 +130,7 @@ void Pipeline::add_pending(Kind kind, std::size_t reserved_bytes) {
 
 bool Pipeline::run_look(std::string_view name) {
   if (responder_.pending_count() >= kPendingMax) return false;
-  const std::size_t bytes = asks_.has_store() ? asks_.sizes().of_value("", name, written_bytes_) : 0;
+  const std::size_t bytes = asks_.sizes().of_value("", name, written_bytes_);
   if (!asks_.window().admits(responder_, bytes)) return false;
   if (kind_of_read() == Kind::Change) {
     asks_.look_among_changes(name, when_not_leader(), responder_.shared_from_this());
@@ -201,14 +201,12 @@ bool Pipeline::ask_looks(SequenceCommand command) {
   if (lists && (responder_.pending_count() > 0 || !asks_.may_list(responder_.shared_from_this())))
     return false;
   // Only looks at sequences can go through the log; the others wait for the answers of changes.
-  const bool fits_in_log = std::holds_alternative<machine::SequenceGet>(query) &&
-                           (command.more.empty() || asks_.group_count() == 1);
+  const bool fits_in_log = std::holds_alternative<machine::SequenceGet>(query);
   if (awaits_change()) return fits_in_log && ask_together(std::move(command));
   if (fits_in_log && responder_.pending_count() == 0 && is_change_ahead())
     return ask_together(std::move(command));
   asked_kind_ = Kind::Look;
   is_blocked_ = lists;
-  if (!command.more.empty() || command.join != Join::Each) return ask_parts(std::move(command));
   Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, command.shape};
   if (command.is_of_one_lock)
     single.then = std::make_shared<OneLock>(std::get<machine::LockList>(query).prefix);
@@ -245,16 +243,13 @@ bool Pipeline::spans_groups(const node::Ask& content) const {
   if (request == nullptr ||
       (!request->guard && !std::holds_alternative<machine::Transaction>(request->operation)))
     return false;
-  return asks_.has_store() && !commit::group_of(*request, asks_.group_count());
+  return !commit::group_of(*request, asks_.group_count());
 }
 
 bool Pipeline::submit(node::Ask& content, std::shared_ptr<Continuation> then, SubmitOptions options) {
   const auto* request = std::get_if<machine::Request>(&content);
   if (responder_.pending_count() >= kPendingMax || !(request != nullptr ? may_change() : may_look()))
     return false;
-  if (request != nullptr && !asks_.has_store() && asks_.group_count() > 1 && !machine::common_root(*request))
-    return responder_.say_error("CROSSSLOT Keys in request don't hash to the same slot: " +
-                                node::several_roots().detail);
   const bool runs_alone = spans_groups(content);
   if (runs_alone && responder_.pending_count() > 0) return false;
   const std::size_t sent = request != nullptr ? machine::size_bytes(*request) : 0;

@@ -58,7 +58,7 @@ bool ScriptCommands::run(const Command& command, const CommandFacts& facts,
     if (transactions.is_open()) return transactions.queue(*std::move(script));
     scripts::Job job = scripts::job_for(*std::move(script));
     job.batch_user = responder_.access().caller()->user;
-    job.layout = {asks_.group_count(), asks_.node().feature_level()};
+    job.groups = asks_.group_count();
     return start(std::move(job));
   }
   const CommandFacts* subcommand = find_subcommand(facts, command[1]);

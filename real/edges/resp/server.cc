@@ -75,12 +75,6 @@ void Server::change(const Settings& settings) {
 
 scripts::Runner& Server::script_runner() { return gateway_.script_runner(); }
 
-FeatureLevel Server::feature_level() const {
-  FeatureLevel level = kSupportedLevel;
-  while (level > kBaseLevel && !host_.serves_level(level)) --level;
-  return level;
-}
-
 auth::Access* Server::access() { return &gateway_.access(); }
 
 void Server::post(const std::function<void()>& task) { boost::asio::post(loop_, task); }
@@ -121,7 +115,7 @@ std::optional<std::size_t> Server::value_size(std::string_view space, std::strin
 
 bool Server::reads_at_once(GroupId group, std::string_view key) const {
   const node::Group& replica = host_.group(group);
-  if (!has_values_query_ || replica.raft().is_hollow()) return false;
+  if (replica.raft().is_hollow()) return false;
   const machine::StateMachine& state = replica.machine();
   if (state.ledger().has_holds() && state.hold_before(value_read(key)) != 0) return false;
   if (state.keys().usage().evictable_bytes == 0) return true;
@@ -130,8 +124,6 @@ bool Server::reads_at_once(GroupId group, std::string_view key) const {
 }
 
 void Server::work(Connection::Line& line, Instant until) {
-  has_store_ = host_.serves_level(kStoreLevel);
-  has_values_query_ = host_.serves_level(kCleanupLevel);
   for (std::size_t i = line.size(); i > 0 && !host_.is_full(); --i) {
     const std::shared_ptr<Connection> connection = std::move(line.front());
     line.pop_front();

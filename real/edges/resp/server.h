@@ -72,8 +72,6 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   NodeId leader_of(GroupId group) const override { return host_.leader_of(group); }
   std::string address_of(NodeId member) const override { return host_.client_addresses(member).resp; }
   bool can_serve() const override { return host_.meter().can_serve(read_monotonic()); }
-  bool has_store() const override { return has_store_; }
-  FeatureLevel feature_level() const override;
   std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const override;
   bool reads_at_once(GroupId group, std::string_view key) const override;
   scripts::Runner& script_runner() override;
@@ -97,8 +95,6 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   Host& host_;
   api::Gateway& gateway_;
   boost::asio::any_io_executor loop_;
-  bool has_store_ = false;
-  bool has_values_query_ = false;
   Asks asks_;
   Connection::Surroundings surroundings_;
   Listener listener_;

@@ -95,7 +95,7 @@ bool ServerCommands::config(const Command& command) {
        {"cluster-enabled", "yes"},
        {"requirepass", ""},
        {"tcp-keepalive", "60"},
-       {"notify-keyspace-events", asks_.has_store() ? kKeyspaceEventClasses : ""},
+       {"notify-keyspace-events", kKeyspaceEventClasses},
        {"lfu-decay-time", "1"}});
   std::string found;
   std::size_t count = 0;

@@ -24,11 +24,6 @@ bool is_long(const Command& command) {
   return command.size() > kOwnWordsMax || bytes > kLongCommandBytes;
 }
 
-bool uses_database(const CommandFacts& facts) {
-  return facts.name == "watch" ||
-         (facts.group != "lock" && (facts.has_flag("write") || facts.has_flag("readonly")));
-}
-
 /// The count of an INCR or INCRBY that can be combined with others; otherwise not positive.
 std::int64_t combinable_count(const Command& command) {
   std::int64_t by = 0;
@@ -165,34 +160,18 @@ bool Session::run(const Command& command) {
     if (admission.must_wait) return false;
     if (!admission.refusal.empty()) return transactions_.deny(facts->name, admission.refusal);
   }
-  // SELECT itself succeeds, because some clients ignore its error and would go on in database 0.
-  if (!is_default_database && !asks_.has_store() && uses_database(*facts)) {
-    if (facts->name == "watch") transactions_.fail_watch();
-    return refuse_without_store(*facts);
-  }
   if (facts->group == "transactions") return transactions_.run(command);
-  if (facts->name.starts_with("eval") && !asks_.has_store()) return refuse_without_store(*facts);
   if (facts->group == "scripting") return scripts_.run(command, *facts, transactions_);
-  if (is_key_command(facts->name) && (asks_.has_store() || !is_sequence_command(name)))
-    return run_key_command(command, *facts);
+  if (is_key_command(facts->name)) return run_key_command(command, *facts);
   if (!is_sequence_command(name)) return run_own(command, *facts);
   if (facts->group == "sequence" && !is_default_database)
     return transactions_.complain("ERR sequences exist only in database 0: send SELECT 0 first");
   if (transactions_.is_open()) return transactions_.queue(command);
-  auto read = read_sequence_command(command, asks_.on_missing());
+  auto read = read_sequence_command(command);
   return read ? pipeline_.ask(*std::move(read)) : responder_->say_error(read.error());
 }
 
-bool Session::refuse_without_store(const CommandFacts& facts) {
-  if (!asks_.status().lineage.waiting.empty())
-    return transactions_.complain("LOADING this node is not a member of a cluster yet: try again");
-  return transactions_.complain(
-      "UNSUPPORTED " + upper(facts.name) +
-      " needs feature level 2: upgrade every node, then run `pawl upgrade finalize`");
-}
-
 bool Session::run_key_command(const Command& command, const CommandFacts& facts) {
-  if (!asks_.has_store()) return refuse_without_store(facts);
   if (facts.name == "set" && command.size() == 3 && !transactions_.is_open())
     return pipeline_.run_set(
         {.space = responder_->database().space(), .key = command[1], .value = command[2]});

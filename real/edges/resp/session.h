@@ -80,7 +80,6 @@ class Session {
   /// False, here and below: not now; the command is to be looked at again.
   bool run(const Command& command);
   bool run_key_command(const Command& command, const CommandFacts& facts);
-  bool refuse_without_store(const CommandFacts& facts);
   bool run_own(const Command& command, const CommandFacts& facts);
   bool dispatch_own(const Command& command, std::string_view name);
   bool ping(const Command& command);

@@ -65,14 +65,10 @@ machine::Condition never_true(WatchedName watched) {
   return machine::SequenceStands{watched.name, kUnseen, 0};
 }
 
-machine::Step watch_step(const std::string& name, bool has_store) {
-  return has_store ? machine::Step(metadata_read(name)) : machine::SequenceGet{name};
-}
-
 /// A read that needs no other right than the condition does.
-machine::Step read_of_name_in(const machine::Condition& condition, bool has_store) {
+machine::Step read_of_name_in(const machine::Condition& condition) {
   const transactions::Name name = transactions::name_of(condition);
-  if (name.space.empty()) return watch_step(name.key, has_store);
+  if (name.space.empty()) return metadata_read(name.key);
   return store::operation({store::GetKeyRequest{.space = name.space, .key = name.key, .omit_value = true}});
 }
 
@@ -132,7 +128,7 @@ bool TransactionCommands::deny(std::string_view name, std::string_view text) {
 }
 
 bool TransactionCommands::queue(const Command& command) {
-  auto read = read_sequence_command(command, asks_.on_missing());
+  auto read = read_sequence_command(command);
   return confirm_queued(read ? transaction_->add(*std::move(read))
                              : std::unexpected(std::move(read.error())));
 }
@@ -188,7 +184,7 @@ bool TransactionCommands::exec() {
   std::vector<PlannedAnswer> plan = transaction->take_plan();
   if (whole.steps.empty() && !watched.empty()) {
     // A transaction has to do something: it looks at a name, and ExecAnswer tells nobody.
-    whole.steps.push_back(read_of_name_in(watched.front(), asks_.has_store()));
+    whole.steps.push_back(read_of_name_in(watched.front()));
   }
   if (whole.steps.empty()) {
     responder_.say([&](std::string& out) {
@@ -227,17 +223,16 @@ bool TransactionCommands::watch_names(const Command& command) {
   const Database database = responder_.database();
   const std::vector<std::string> names(command.arguments().begin() + 1, command.arguments().end());
   std::size_t count = watched_.size();
-  const std::size_t name_bytes_max = asks_.has_store() ? store::kKeySizeMax : kNameBytesMax;
   bool is_sound = true;
   for (const std::string& name : names) {
     count += watched_.contains({database, name}) ? 0 : 1;
     // In a condition, an empty key stands for the whole space.
-    is_sound = is_sound && name.size() <= name_bytes_max && (database.is_default() || !name.empty());
+    is_sound = is_sound && name.size() <= store::kKeySizeMax && (database.is_default() || !name.empty());
   }
   if (!is_sound || count > kWatchedMax) {
     watches_too_much_ = true;
     return responder_.say_error(fmt::format("ERR at most {} names of up to {} bytes can be watched at a time",
-                                            kWatchedMax, name_bytes_max));
+                                            kWatchedMax, store::kKeySizeMax));
   }
   if (!read_watched(names)) return false;
   for (const std::string& name : names)
@@ -254,7 +249,7 @@ bool TransactionCommands::read_watched(const std::vector<std::string>& names) {
     return pipeline_.ask_alone(std::move(then),
                                store::operation({store::GetSpaceRequest{.space = database.space()}}));
   machine::Transaction looks;
-  for (const std::string& name : names) looks.steps.push_back(watch_step(name, asks_.has_store()));
+  for (const std::string& name : names) looks.steps.emplace_back(metadata_read(name));
   node::Ask request = machine::Request{{}, std::move(looks)};
   return pipeline_.submit(request, std::move(then), {.may_skip_log = true});
 }

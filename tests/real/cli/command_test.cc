@@ -37,7 +37,7 @@ TEST(Command, ReadsATransaction) {
   const Command command = parsed(
       "transact if a value < -1 and b incarnation ge 2 then reserve-sequence else 3 and create-sequence c "
       "--max 5 "
-      "else get-sequence a --guard door:7 --key k");
+      "else get-sequence a --guard door:7 --idempotency-key k");
   const Transaction meant{{SequenceCompare{"a", Compared::Value, Relation::Less, -1},
                            SequenceCompare{"b", Compared::Incarnation, Relation::GreaterOrEqual, 2}},
                           {SequenceReserve{"else", 3}, SequenceCreate{"c", {.max = 5}}},
@@ -73,7 +73,7 @@ TEST(Command, TakesTheArgumentsOfTheTutorial) {
   EXPECT_EQ(command.verb, Verb::Create);
   EXPECT_EQ(command.name, "orders");
   EXPECT_EQ(command.parameters, machine::SequenceParameters{});
-  command = parsed("create-sequence a -5 -2 100 --min -7 --cycle --key k");
+  command = parsed("create-sequence a -5 -2 100 --min -7 --cycle --idempotency-key k");
   EXPECT_EQ(command.parameters, (machine::SequenceParameters{
                                     .initial = -5, .increment = -2, .min = -7, .max = 100, .cycle = true}));
   EXPECT_EQ(command.key, "k");
@@ -88,12 +88,12 @@ TEST(Command, TakesTheArgumentsOfTheTutorial) {
 }
 
 TEST(Command, TakesWhatIsToBecomeOfALock) {
-  Command command = parsed("lock nightly 5000 --owner worker-a --key k");
-  EXPECT_EQ(parsed("lock nightly --wait 700").lock.wait, milliseconds(700));
-  EXPECT_TRUE(error_of("lock nightly --key k --wait 700")
+  Command command = parsed("lock nightly 5s --owner worker-a --idempotency-key k");
+  EXPECT_EQ(parsed("lock nightly --wait 700ms").lock.wait, milliseconds(700));
+  EXPECT_TRUE(error_of("lock nightly --idempotency-key k --wait 700ms")
                   .starts_with("--idempotency-key cannot be used with --wait"));
-  EXPECT_TRUE(
-      error_of("lock nightly --key k -- date").starts_with("--idempotency-key cannot be used with --wait"));
+  EXPECT_TRUE(error_of("lock nightly --idempotency-key k -- date")
+                  .starts_with("--idempotency-key cannot be used with --wait"));
   EXPECT_EQ(command.name, "nightly");
   EXPECT_EQ(command.lock.lease, seconds(5));
   EXPECT_EQ(command.lock.owner, "worker-a");
@@ -112,13 +112,13 @@ TEST(Command, TakesWhatIsToBecomeOfALock) {
   command = parsed("lock nightly -- rsync --delete a b");
   EXPECT_EQ(command.lock.lease, seconds(30));
   EXPECT_EQ(command.lock.program, (Words{"rsync", "--delete", "a", "b"}));
-  EXPECT_EQ(parsed("extend-lock nightly 100 --token 7").lock.token, 7U);
+  EXPECT_EQ(parsed("extend-lock nightly 100ms --token 7").lock.token, 7U);
   EXPECT_FALSE(parsed("unlock nightly").lock.token.has_value());
   EXPECT_EQ(parsed("get-lock nightly").verb, Verb::GetLock);
   EXPECT_EQ(error_of("lock nightly soon"),
             "the lease is 'soon': expected a duration of at most 24h, as in 500ms, 30s or 5m");
-  EXPECT_EQ(error_of("lock nightly 999999999999"),
-            "the lease is '999999999999': expected a duration of at most 24h, as in 500ms, 30s or 5m");
+  EXPECT_EQ(error_of("lock nightly 25h"),
+            "the lease is '25h': expected a duration of at most 24h, as in 500ms, 30s or 5m");
   EXPECT_EQ(error_of("lock nightly --"), "-- must be followed by the command to run under the lock");
   EXPECT_EQ(error_of("unlock nightly --token 0"), "--token is '0': expected a positive integer");
   EXPECT_TRUE(error_of("extend-lock nightly").starts_with("missing argument; usage: extend-lock"));
@@ -164,7 +164,7 @@ TEST(Command, SaysWhatToWriteInstead) {
             "the count is '9223372036854775808': expected an integer from -9223372036854775808 to "
             "9223372036854775807");
   EXPECT_EQ(error_of("create-sequence a 0 1 5 --max 6"), "the maximum is given twice");
-  EXPECT_EQ(error_of("next-sequence a k --key k"), "the idempotency key is given twice");
+  EXPECT_EQ(error_of("next-sequence a k --idempotency-key k"), "the idempotency key is given twice");
   EXPECT_EQ(error_of("create-sequence a --min"), "--min needs a value");
   EXPECT_EQ(error_of("next-sequence a --cycle"),
             "next-sequence has no option --cycle; usage: next-sequence NAME [IDEMPOTENCY-KEY] [--create "
@@ -225,7 +225,7 @@ TEST(Flags, WhatSaysWhereAndHowStandsAnywhere) {
   EXPECT_EQ(flags_of({"next-sequence", "orders", "--help"}).error().exit_code, 0);
 }
 
-TEST(Flags, DurationsTakeAUnitOrKeepTheirOldOne) {
+TEST(Flags, OnlyATimeoutNeedsNoUnit) {
   for (const char* timeout : {"90", "90.0", "9e1", "90s", "1m30s", "90000ms"})
     EXPECT_EQ(flags_of({"status", "--timeout", timeout})->timeout, seconds(90)) << timeout;
   for (const char* timeout : {"", "0s", "9ms", "-1s", "12d", "inf", "nan", "1e30", "soon"})
@@ -236,6 +236,10 @@ TEST(Flags, DurationsTakeAUnitOrKeepTheirOldOne) {
   EXPECT_EQ(parsed("extend-lock a 1500us").lock.lease, milliseconds(2));
   for (const std::string lease : {"25h", "-1s", "1.5", "d", "9999999999999999d"})
     EXPECT_TRUE(error_of("lock a " + lease).starts_with("the lease is")) << lease;
+  for (const char* line : {"lock a 600", "elect a 600 -- true", "extend-lock a 600", "lock a --wait 600"})
+    EXPECT_TRUE(error_of(line).ends_with(
+        "is '600', which has no unit: write 600s for seconds or 600ms for milliseconds"))
+        << error_of(line);
 }
 
 TEST(Flags, EndpointsMayBeUrls) {
@@ -247,12 +251,17 @@ TEST(Flags, EndpointsMayBeUrls) {
 }
 
 TEST(Command, SuggestsCloseWords) {
-  for (const auto& [line, meant] : {std::pair{"stauts", "'status'"},
-                                    {"next a", "'next-sequence'"},
-                                    {"bet a", "'get' or 'set'"},
-                                    {"set a 1 --if-absnet", "'--if-absent'"},
-                                    {"lock a --wiat 1s", "'--wait'"},
-                                    {"stream reed", "'read'"}})
+  for (const auto& [line, meant] :
+       {std::pair{"stauts", "'status'"},
+        {"next a", "'next-sequence'"},
+        {"bet a", "'get' or 'set'"},
+        {"set a 1 --if-absnet", "'--if-absent'"},
+        {"lock a --wiat 1s", "'--wait'"},
+        {"next-sequence a --key k", "'--idempotency-key'"},
+        {"set a 1 --ttl-ms 5", "'--ttl'"},
+        {"set a 1 --key k", "'--key-file' or '--key-base64' or '--idempotency-key'"},
+        {"stream append s x --key k", "'--record-key' or '--idempotency-key'"},
+        {"stream reed", "'read'"}})
     EXPECT_TRUE(error_of(line).contains(std::string("did you mean ") + meant + "?")) << error_of(line);
   EXPECT_TRUE(flags_of({"--endpoint", "a:1", "status"}).error().what.contains("did you mean '--endpoints'?"));
 }

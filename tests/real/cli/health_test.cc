@@ -20,7 +20,7 @@ class HealthTest : public testing::Test {
       node.set_node_id(id);
       node.set_cluster_name("a");
       node.set_role(id == 1 ? v1::LEADER : v1::FOLLOWER);
-      node.set_supported_level(2);
+      node.set_supported_level(5);
       node.set_group_count(2);
       v1::Group group;
       group.set_leader_id(1);
@@ -58,9 +58,9 @@ class HealthTest : public testing::Test {
 
 TEST_F(HealthTest, AnUpgradeIsNotFinalWhileTheLeaderIsOld) {
   EXPECT_EQ(old_nodes_text(survey()), "");
-  status(2).set_supported_level(3);
-  status(3).set_supported_level(3);
-  EXPECT_EQ(old_nodes_text(survey()), "node 1 does not support feature level 3; upgrade it");
+  status(2).set_supported_level(6);
+  status(3).set_supported_level(6);
+  EXPECT_EQ(old_nodes_text(survey()), "node 1 does not support feature level 6; upgrade it");
 }
 
 TEST_F(HealthTest, GrowingASingleGroupWarns) {

@@ -302,7 +302,7 @@ def work_queue(place):
 
 def a_silent_leader_costs_no_lock(place, cluster):
     """It holds its connections and says nothing: who renews must not wait for it as long as the lease lasts."""
-    holder = place.start("pawl", "lock", "short", "3000", "--", "sleep", "5")
+    holder = place.start("pawl", "lock", "short", "3s", "--", "sleep", "5")
     wait_until(lambda: place.run("pawl", "get-lock", "short")[0] == 0, "the lock is held")
     leader = cluster.leader(30)
     leader.process.send_signal(signal.SIGSTOP)

@@ -44,7 +44,7 @@ SINGLE = (
     ("batch-sequences invoices 1 invoices 2", 0, "r2 reserved invoices 1002..1002 count 1\nr2 reserved invoices 1003..1004 count 2"),
     ("transact if invoices value lt 1005 then next-sequence invoices", 0, "then\nr3 reserved invoices 1005..1005 count 1"),
     ("transact if invoices value lt 1005 then next-sequence invoices", 1, None),
-    ("transact if invoices value < 1005 then next-sequence invoices else get-sequence invoices and get-sequence nobody --key t", 0,
+    ("transact if invoices value < 1005 then next-sequence invoices else get-sequence invoices and get-sequence nobody --idempotency-key t", 0,
      "else\nr3 get invoices current 1005 increment 1 max -\nmissing nobody"),
     ("transact if nobody incarnation = 0 then else next-sequence invoices --format json", 0, '{"branch":"then","answers":[]}'),
     ("transact if invoices value lt 1005 next-sequence invoices", 64, None),
@@ -213,8 +213,8 @@ def terminal(folder):
 
 def locks(folder):
     with one_node(folder) as endpoint:
-        expect("lock", (0, "locked a token 1 lease 60000 ms\n", ""), pawl(endpoint, ["lock", "a", "60000"]))
-        code, out, err = pawl(endpoint, ["lock", "a", "60000"])
+        expect("lock", (0, "locked a token 1 lease 60000 ms\n", ""), pawl(endpoint, ["lock", "a", "60s"]))
+        code, out, err = pawl(endpoint, ["lock", "a", "60s"])
         expect("a lock that is held", (1, "", True),
                (code, out, err.startswith("lock-held: somebody holds the lock under token 1")))
         code, _, err = pawl(endpoint, ["unlock", "a"])
@@ -230,7 +230,7 @@ def locks(folder):
 
 def commands_under_locks(folder):
     with one_node(folder) as endpoint:
-        under = ["lock", "job", "2000", "--"]
+        under = ["lock", "job", "2s", "--"]
         told = pawl(endpoint, [*under, "sh", "-c", 'echo "$PAWL_LOCK $PAWL_LOCK_TOKEN"; exit 7'])
         expect("the command's words, output and exit code", (7, "job 1\n", ""), told)
         expect("a command that is not there", 127, pawl(endpoint, [*under, "nobody-has-this"])[0])
@@ -254,17 +254,17 @@ def elections(folder):
         expect("nobody leads yet", "free chief\n", watcher.stdout.readline())
         # The command runs until the watcher has seen it: a holder between two polls is not shown.
         os.mkfifo(folder / "seen")
-        first = start("elect", "chief", "2000", "--owner", "one", "--", "grep", "absent", f"{folder}/seen")
+        first = start("elect", "chief", "2s", "--owner", "one", "--", "grep", "absent", f"{folder}/seen")
         expect("one was elected", "held chief token 1 lease 2000 ms owner one\n", watcher.stdout.readline())
         (folder / "seen").write_text("")
         expect("exit code of the command", 1, first.wait(60))
         expect("and is done", "free chief\n", watcher.stdout.readline())
-        code, out, _ = pawl(endpoint, ["lock", "chief", "60000", "--owner", "two"])
+        code, out, _ = pawl(endpoint, ["lock", "chief", "60s", "--owner", "two"])
         expect("lock", 0, code)
         token = out.split()[3]
         expect(f"a larger token: {out}", True, int(token) > 1)
         expect("two is elected", f"held chief token {token} lease 60000 ms owner two\n", watcher.stdout.readline())
-        pawl(endpoint, ["extend-lock", "chief", "60000", "--token", token, "--owner", "two, at work"])
+        pawl(endpoint, ["extend-lock", "chief", "60s", "--token", token, "--owner", "two, at work"])
         expect("and says what it does", f"held chief token {token} lease 60000 ms owner two, at work\n", watcher.stdout.readline())
         expect("exit code of a watch that has seen enough", 0, watcher.wait(60))
         # Its token has nothing to do with those of another root.
@@ -292,7 +292,7 @@ def a_short_wait_bears_a_slow_node(folder):
         cluster.leader(60)
         node = cluster.nodes[0].process
         node.send_signal(signal.SIGSTOP)
-        asker = subprocess.Popen([BIN / "pawl", "--endpoints", cluster.endpoints, "lock", "a", "60000", "--wait", "100"],
+        asker = subprocess.Popen([BIN / "pawl", "--endpoints", cluster.endpoints, "lock", "a", "60s", "--wait", "100ms"],
                                  stdout=subprocess.PIPE, text=True)
         time.sleep(0.7)
         node.send_signal(signal.SIGCONT)
@@ -303,12 +303,12 @@ def a_short_wait_bears_a_slow_node(folder):
 
 def waiting_in_line(folder):
     with one_node(folder) as endpoint:
-        expect("lock", 0, pawl(endpoint, ["lock", "a", "60000"])[0])
-        code, _, err = pawl(endpoint, ["lock", "a", "1000", "--wait", "300"])
+        expect("lock", 0, pawl(endpoint, ["lock", "a", "60s"])[0])
+        code, _, err = pawl(endpoint, ["lock", "a", "1s", "--wait", "300ms"])
         expect(f"a wait that is over: {err}", (1, True), (code, err.startswith("lock-held: the lock was still held")))
         waiting = []
         for number in range(5):
-            words = ["lock", "a", "--wait", "50000", "--owner", f"waiter-{number}", "--",
+            words = ["lock", "a", "--wait", "50s", "--owner", f"waiter-{number}", "--",
                      "sh", "-c", f"echo {number} $PAWL_LOCK_TOKEN >> {folder}/grants"]
             waiting.append(subprocess.Popen([BIN / "pawl", "--endpoints", endpoint, *words]))
             while f"waiter-{number}" not in pawl(endpoint, ["list-locks"])[1]:
@@ -323,7 +323,7 @@ def waiting_in_line(folder):
 
 def who_is_told_to_end_leaves_the_line(folder):
     with one_node(folder) as endpoint:
-        pawl(endpoint, ["lock", "a", "60000"])
+        pawl(endpoint, ["lock", "a", "60s"])
         for end in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             waiting = subprocess.Popen([BIN / "pawl", "--endpoints", endpoint, "lock", "a", "--", "true"])
             while "waits" not in pawl(endpoint, ["list-locks"])[1]:
@@ -338,7 +338,7 @@ def a_lost_lock_ends_its_command(folder):
     try:
         cluster.start()
         cluster.leader(60)
-        words = ["lock", "job", "1000", "--", "sh", "-c", f"echo begin > {folder}/told; exec sleep 60"]
+        words = ["lock", "job", "1s", "--", "sh", "-c", f"echo begin > {folder}/told; exec sleep 60"]
         holder = subprocess.Popen([BIN / "pawl", "--endpoints", cluster.endpoints, *words], stderr=subprocess.PIPE, text=True)
         while not (folder / "told").exists():
             time.sleep(0.01)
@@ -360,7 +360,7 @@ def nothing_outlives_its_lock(folder):
 
     def begin(cluster):
         work.write_text("")
-        holder = subprocess.Popen([BIN / "pawl", "--endpoints", cluster.endpoints, "lock", "job", "1000", "--", "sh", "-c", script],
+        holder = subprocess.Popen([BIN / "pawl", "--endpoints", cluster.endpoints, "lock", "job", "1s", "--", "sh", "-c", script],
                                   stderr=subprocess.PIPE, text=True)
         while not work.stat().st_size:
             time.sleep(0.01)

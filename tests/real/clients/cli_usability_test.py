@@ -34,7 +34,7 @@ class Help(unittest.TestCase):
 
 class Certificates(ClusterTest):
     def test_validity_takes_a_unit(self):
-        for option in "--valid-for=48h", "--days=2":
+        for option in "--valid-for=48h", "--valid-for=2d":
             directory = self.directory()
             output(BIN / "pawl", "certs", directory, "--client", "a", option)
             (certificate,) = (it for it in directory.glob("*.crt") if it.stem != "ca")
@@ -113,13 +113,12 @@ class OneNode(ClusterTest):
         self.assertIn("--tls-ca", self.pawl(f"https://{self.address}", "get", "a", code=64))
         self.cli("transact del a and put b 2")
         self.assertEqual(self.cli("scan"), "b\t2\n")
-        for spelling in "--idempotency-key once", "--key once", "once":
+        for spelling in "--idempotency-key once", "once":
             self.assertIn("next n 1\n", self.cli(f"next-sequence n --create {spelling}"))
         self.assertEqual(self.cli("run - --script-key b", script=b"return redis.call('get', KEYS[1])"), "2\n")
         self.cli("stream create s")
         self.cli("stream append s x --record-key new")
-        self.cli("stream append s y --key old")
-        self.assertEqual(self.cli("stream read s"), "0 0 new\tx\n0 1 old\ty\n")
+        self.assertEqual(self.cli("stream read s"), "0 0 new\tx\n")
         self.assertIn("lease 90000 ms", self.cli("lock l 1m30s --wait 2s"))
 
     def run_words(self, words, standard_input=b""):
@@ -141,7 +140,6 @@ class OneNode(ClusterTest):
             "next-sequence n -create": refused,
             "next-sequence n \u2014create": refused,
             "next-sequence n --idempotency-key --create": refused,
-            "next-sequence n --key --create": refused,
             "--create-sequence other --idempotency-key -cycle": refused,
             "set k v --idempotency-key --if-absent": refused,
             "set --idempotency-key -- k v": refused,
@@ -162,7 +160,7 @@ class OneNode(ClusterTest):
                 f"run {script}"))},
             "set new -v --if-absent --ttl 1h": (0, "^$"),
             "set -- k -ttl": (0, "^$"),
-            "stream append s x --key -a": (0, "^$"),
+            "stream append s x --record-key -a": (0, "^$"),
         }.items():
             got, errors = self.run_words(line.split())
             self.assertEqual(got, code, line)

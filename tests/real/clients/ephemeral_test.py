@@ -67,7 +67,7 @@ class OneNode(EphemeralTest):
         self.pawl(f"set k 4 --if-revision {revision} --ephemeral")
         self.pawl(f"set k 5 --if-revision {revision} --ephemeral", 1)
         self.pawl("append k 0 --ephemeral")
-        self.assertEqual(*(self.pawl("increment k 2 --key once --ephemeral") for _ in range(2)))
+        self.assertEqual(*(self.pawl("increment k 2 --idempotency-key once --ephemeral") for _ in range(2)))
         self.pawl("extend k --ttl 1h --ephemeral")
         entry = self.rpc("Store/Get", key=b"k", ephemeral=True).result().entry
         self.assertEqual((entry.value, entry.ttl_ms > 0), (b"42", True))
@@ -153,12 +153,11 @@ class Failover(EphemeralTest):
         self.cluster.start()
         revisions.append(json.loads(self.pawl(create))["revision"])
         self.assertEqual(revisions, sorted(set(revisions)))
-        self.pawl("lock job --ephemeral", 1)
-        self.pawl(f"unlock job --token {token} --ephemeral")
+        self.pawl("lock job", 1)
+        self.pawl(f"unlock job --token {token}")
         self.assertIn("not held", self.pawl(create, 1))
-        granted, note = self.pawl("lock job --ephemeral").splitlines()
-        self.assertGreater(json.loads(granted)["token"], token)
-        self.assertIn("use --in-memory", note)
+        self.assertGreater(json.loads(self.pawl("lock job"))["token"], token)
+        self.assertIn("lock has no option --ephemeral", self.pawl("lock other --ephemeral", 64))
 
 
 class LeaderLoss(EphemeralTest):

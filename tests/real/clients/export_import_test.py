@@ -263,16 +263,6 @@ class TimesToLive(Transfer):
                         # Counted from the export, it would be 1.
                         self.assertGreater(line["ttl_ms"], 1000)
 
-    def test_level_4_knows_only_those_of_unchanged_keys(self):
-        for groups in "1", "4":
-            self.node = self.start(1, lambda _: ["--groups", groups, "--bootstrap-level", "4"]).nodes[0]
-            self.cli("", b"set k1 v --ttl 1h\nset k2 v --ttl 1h\n")
-            before = self.now()
-            self.cli("delete k1")
-            done = self.run_pawl(f"export k --as-of {before}")
-            self.assertEqual(["ttl_ms" in it for it in lines_of(done.stdout)], [False, True])
-            self.assertIn(b"1 key has changed since the snapshot", done.stderr)
-
 
 class Rights(Transfer):
     def test_a_reader_who_cannot_see_the_suspension_gets_no_wrong_value(self):

@@ -124,17 +124,6 @@ class Long(Deletion):
         self.assertEqual(self.run_pawl("delete-range k --space kept --within-history").stderr, b"")
         self.assertEqual(len(keys_in(self.cli(f"export k --space kept --as-of {before}"))), 72)
 
-    def test_level_4_cannot_tell_until_it_is_finalized(self):
-        for groups in "1", "4":
-            self.begin("--groups", groups, "--bootstrap-level", "4")
-            self.fill(18)
-            self.assertIn(b"needs feature level 5", self.run_pawl("delete-range k --within-history", code=1).stderr)
-            code, shown = self.on_terminal("delete-range k")
-            self.assertEqual((code, b"history" in shown, self.count()), (0, False, 0), shown)
-            self.cli("upgrade finalize")
-            self.fill(18)
-            self.assertIn(WARNING, self.run_pawl("delete-range k").stderr)
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -51,7 +51,7 @@ class LockedCommand(ClusterTest):
         self.assertEqual(job.wait(30), 7)
 
     def test_nohup_protects_a_waiter_and_a_holder(self):
-        self.pawl(self.endpoint, "lock", "job", 60000)
+        self.pawl(self.endpoint, "lock", "job", "60s")
         job = self.spawn("elect", "job", "--", "sh", "-c", "echo ready; cat", signals="--ignore-signal=HUP")
         wait_for(lambda: "waits" in self.pawl(self.endpoint, "list-locks"), "the job does not wait")
         os.killpg(job.pid, signal.SIGHUP)
@@ -77,7 +77,7 @@ class LockedCommand(ClusterTest):
     def test_the_command_is_gone_before_the_next_holder_starts_although_pawl_is_stopped(self):
         for send in (os.kill, os.killpg):
             with self.subTest(send.__name__):
-                job = self.spawn("elect", "job", "2000", "--", "sh", "-c", "trap '' TERM; sleep 300 & echo $!; wait")
+                job = self.spawn("elect", "job", "2s", "--", "sh", "-c", "trap '' TERM; sleep 300 & echo $!; wait")
                 worker = pathlib.Path("/proc", job.stdout.readline().strip())
                 self.assertTrue(worker.exists())
                 send(job.pid, signal.SIGSTOP)
@@ -99,7 +99,7 @@ class LockedCommand(ClusterTest):
         self.assertNotEqual(supervisor, command)
 
     def test_the_command_gets_sigterm_first_although_pawl_is_stopped(self):
-        job = self.spawn("lock", "job", "3000", "--", "sh", "-c", "trap 'echo bye' TERM; sleep 20 & echo ready; wait")
+        job = self.spawn("lock", "job", "3s", "--", "sh", "-c", "trap 'echo bye' TERM; sleep 20 & echo ready; wait")
         self.assertEqual(job.stdout.readline(), "ready\n")
         job.send_signal(signal.SIGSTOP)
         self.pawl(self.endpoint, "elect", "job", "--", "true")

@@ -47,9 +47,9 @@ class OneEndpoint(ClusterTest):
         self.assertEqual(self.pawl(endpoint, "list-sequences").count("current 5"), 6)
         self.assertIn("6..6", self.pawl(endpoint, *"transact if a value lt 9 then next-sequence a".split()))
         self.assertEqual(self.pawl(endpoint, "watch-lock", "job", "--times", 1), "free job\n")
-        self.pawl(endpoint, "lock", "job", 500)
+        self.pawl(endpoint, "lock", "job", "500ms")
         # This waits for the lock above, and then needs renewals.
-        self.pawl(endpoint, "elect", "job", 2000, "--", "sleep", 2)
+        self.pawl(endpoint, "elect", "job", "2s", "--", "sleep", 2)
         self.assertEqual(self.pawl(endpoint, "get-lock", "job", code=1), "not found\n")
         self.assertEqual(len(json.loads(self.pawl(endpoint, "--format", "json", "group", "list"))["groups"]), 16)
         members = json.loads(self.pawl(endpoint, "--format", "json", "member", "list"))["members"]
@@ -85,7 +85,7 @@ class OneEndpoint(ClusterTest):
     def test_a_holder_learns_the_leader_and_outlives_its_only_endpoint(self):
         follower = self.start_led_by_node_2().nodes[0]
         holder = self.enterContext(nodes.start(
-            [BIN / "pawl", "--endpoints", follower.grpc, "lock", "job", "3000", "--", "sh", "-c",
+            [BIN / "pawl", "--endpoints", follower.grpc, "lock", "job", "3s", "--", "sh", "-c",
              "sleep 3; echo renewed; sleep 3"], stdout=subprocess.PIPE))
         self.assertEqual(holder.stdout.readline(), b"renewed\n")
         follower.kill()

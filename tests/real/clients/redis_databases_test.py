@@ -193,16 +193,6 @@ class Configurations(ClusterTest):
         self.assertEqual(replies(self.connect("--resp-mode", "cluster"), "SELECT 1;SELECT 0;CONFIG GET databases"),
                          ["-ERR SELECT is not allowed in cluster mode", OK, [b"databases", b"1"]])
 
-    def test_feature_levels(self):
-        client = self.connect("--bootstrap-level", "1")
-        self.assertEqual(replies(client, "INCR n;SELECT 1"), [1, OK])
-        for reply in replies(client, "INCR n;GET n;DEL n;KEYS *;DBSIZE;WATCH n;FLUSHDB"):
-            self.assertRegex(reply, "^-UNSUPPORTED .*feature level 2")
-        self.assertEqual(replies(client, "SELECT 0;INCR n"), [OK, 2])
-        self.assertEqual(replies(self.connect("--bootstrap-level", "2"),
-                                 "SELECT 1;INCR n;WATCH n;MULTI;SET n 5 IFNE 2;EXEC;DBSIZE;FLUSHDB;GET n"),
-                         [OK, 1, OK, OK, "+QUEUED", [OK], 1, OK, None])
-
     def test_the_flags_for_incr_do_not_apply(self):
         for flags in ("--resp-create", "no"), ("--resp-incr-keys", "yes"):
             self.assertEqual(replies(self.connect(*flags), "SELECT 1;INCR a;EVAL return(redis.call('incr','b')) 0"),

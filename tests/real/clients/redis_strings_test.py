@@ -121,20 +121,17 @@ class ThreeNodes(ClusterTest):
         self.assertEqual(set(written.result()), {0, 3, "+OK"})
         self.assertEqual({len(set(values)) for values in seen}, {1})
 
-    def test_sequence_commands_keep_working_while_the_upgrade_is_finalized(self):
-        cluster = self.start(3, lambda _: ["--bootstrap-level", "1"])
+    def test_commands_keep_working_while_the_upgrade_is_finalized(self):
+        cluster = self.start(3, lambda _: ["--bootstrap-level", "5"])
         client = self.enterContext(Client(cluster.nodes[2].resp))
-        for reply in client.pipeline("SET k 1", "MSET a 1 b 2", "STRLEN k", "EXPIRE k 1"):
-            self.assertRegex(reply, "^-UNSUPPORTED .*pawl upgrade finalize")
-        self.assertRegex(client.ask("DEL", "a", "b"), "^-CROSSSLOT ")
         with ThreadPoolExecutor(1) as pool:
             finalized = pool.submit(self.pawl, cluster.endpoints, "upgrade", "finalize")
             while not finalized.done():
                 self.assertEqual(client.pipeline("INCR s", "GET s", "TTL s", "KEYS *", "DEL s"),
                                  [1, b"1", -1, [b"s"], 1])
+                self.assertEqual(client.pipeline("MSET a 1 b 2", "INCR a", "DEL a b"), ["+OK", 2, 2])
             finalized.result()
-        wait_for(lambda: client.ask("MSET", "a", 1, "b", 2) == "+OK", "the store stays unavailable")
-        self.assertEqual(client.pipeline("INCR a", "DEL a b"), [2, 2])
+        self.assertIn("feature level 6; finalized", self.pawl(cluster.endpoints, "upgrade", "status"))
 
 
 if __name__ == "__main__":

@@ -31,7 +31,7 @@ class RunCommand(ClusterTest):
         return self.api.RunScriptReply(value=self.value, timestamp=7).SerializeToString()
 
     def test_request(self):
-        self.pawl(self.address, "run", "-", "--key", "a", "-1", "--key=b", "--guard", "lock:3",
+        self.pawl(self.address, "run", "-", "--script-key", "a", "-1", "--script-key=b", "--guard", "lock:3",
                   "--idempotency-key", "once", "--", "--key", script=b"return 2")
         self.assertEqual(self.requests, [self.api.RunScriptRequest(
             source="return 2", keys=[b"a", b"b"], args=[b"-1", b"--key"], idempotency_key="once",
@@ -59,8 +59,8 @@ class RunCommand(ClusterTest):
     def test_usage_errors(self):
         binary = self.file.with_name("binary")
         binary.write_bytes(b"\x1bLua\xff")
-        for words in ([], [binary], [self.file.with_name("missing")], [self.file.parent], [self.file, "--key"],
-                      [self.file, "--keys", "a"], [self.file, "--guard", "lock"]):
+        for words in ([], [binary], [self.file.with_name("missing")], [self.file.parent],
+                      [self.file, "--script-key"], [self.file, "--key", "a"], [self.file, "--guard", "lock"]):
             self.pawl(self.address, "run", *words, code=64)
         self.assertEqual(self.requests, [])
 

@@ -39,11 +39,11 @@ class Order(ClusterTest):
         redis = self.enterContext(Client(start_redis(self)))
         shapes = {"one group": [f"{{t}}{it}" for it in range(4)], "across groups": [f"k{it}" for it in range(6)],
                   "few repeats": [f"k{it}" for it in range(300)]}
-        for count, flags in (1, []), (3, []), (1, ["--bootstrap-level", "4"]):
+        for count in 1, 3:
             timeouts = ["--election-ms", "1500", "--forward-ms", "10000"]
-            pawl = self.enterContext(Client(self.start(count, lambda _: flags + timeouts).nodes[-1].resp))
+            pawl = self.enterContext(Client(self.start(count, lambda _: timeouts).nodes[-1].resp))
             for seed, (shape, keys) in enumerate(shapes.items()):
-                with self.subTest(shape, nodes=count, flags=flags):
+                with self.subTest(shape, nodes=count):
                     rng = random.Random(seed)
                     commands = [["SELECT", seed % 2], ["DEL", *keys], *(random_command(rng, keys) for _ in range(300))]
                     replies = [it.pipeline(*commands, ["MGET", *keys])[2:] for it in (pawl, redis)]

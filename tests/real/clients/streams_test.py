@@ -25,7 +25,8 @@ class Cluster(ApiTest, Commands):
     def test_sequential_numbers_are_not_reused(self):
         for prefix, space in (("tasks/task_", ""), ("job_", ""), ("/tasks/task_", ""), ("job_", "--space q")):
             create = f"set {prefix} v --sequential {space}"
-            lines = self.shell(*[f"{create} --key '{prefix}{space}'"] * 2, f"delete {prefix}0000000001 {space}", create,
+            lines = self.shell(*[f"{create} --idempotency-key '{prefix}{space}'"] * 2,
+                               f"delete {prefix}0000000001 {space}", create,
                                f"{create} --min-number 50 --digits 3", f"get {prefix}050 {space}")
             self.assertEqual([line.removeprefix(prefix) for line in lines if not line.startswith("ok")],
                              ["0000000001", "0000000001", "0000000002", "050", "v"])
@@ -39,7 +40,7 @@ class Cluster(ApiTest, Commands):
                              b64(f"{prefix}0000000002".encode()))
 
     def test_sequential_key_ends_with_its_session(self):
-        lines = self.shell("lock e/session 60000", "set e/n_ v --sequential --session e/session", "unlock e/session")
+        lines = self.shell("lock e/session 60s", "set e/n_ v --sequential --session e/session", "unlock e/session")
         self.assertEqual(lines[1], "e/n_0000000001")
         self.rest("GET /v1/keys/e/n_0000000001", status=404)
 
@@ -73,7 +74,8 @@ class Cluster(ApiTest, Commands):
             self.assertEqual((error["revision"], self.append(stream, b"z")["offset"]), (first, "3"))
 
     def test_offset_commits_with_its_results(self):
-        consume = "transact stream append out x --key k and increment seen 1 and stream commit in c 1 --if-offset 0"
+        consume = ("transact stream append out x --record-key k and increment seen 1 "
+                   "and stream commit in c 1 --if-offset 0")
         self.shell("stream create in", "stream create out --partitions 3", "stream append in a b", consume)
         self.assertIn("the consumer's offset is 1", self.cli(consume, 1))
         self.assertRegex("|".join(self.shell("stream read in --consumer c", "get seen", "stream read out")),
@@ -91,7 +93,7 @@ class Cluster(ApiTest, Commands):
 
     def test_pages_are_bounded(self):
         self.rest("PUT /v1/streams/large")
-        self.cli(f"stream append large --key {'k' * 4096}", data=b"\n" * 599 + b"last")
+        self.cli(f"stream append large --record-key {'k' * 4096}", data=b"\n" * 599 + b"last")
         self.rpc("Store/AppendStream", stream="large", values=[bytes(VALUE_MAX - 8)]).result()
         first = self.rpc("Store/ReadStream", stream="large").result()
         second = self.rpc("Store/ReadStream", stream="large", offset=first.next_offset).result()

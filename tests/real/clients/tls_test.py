@@ -214,7 +214,7 @@ class Secured(TlsTest):
         before = {path: path.read_bytes() for path in directory.iterdir()}
         self.assertEqual({path.stat().st_mode & 0o777 for path in directory.glob("*.key")}, {0o600})
         for words, code in (("--node b --client root", 73), ("--node a:7421", 64), ("--node a,,b", 64), ("", 64),
-                            ("--client a/b", 64), ("--client a --client a", 64), ("--client a --days 0", 64)):
+                            ("--client a/b", 64), ("--client a --client a", 64), ("--client a --valid-for 0d", 64)):
             self.tool(BIN / "pawl", "certs", directory, *words.split(), code=code)
         self.assertEqual(before, {path: path.read_bytes() for path in directory.iterdir()})
         (directory / "ca.key").unlink()

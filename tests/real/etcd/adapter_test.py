@@ -94,7 +94,7 @@ class OneNode(WithFlags):
         self.start()
         # A lease of two days whose lock has a minute left, and the timer of a lease that is gone.
         lock = f"etcd/{1:016x}"
-        token = self.pawl("lock", lock, "60000", "--owner", "172800 ")["token"]
+        token = self.pawl("lock", lock, "60s", "--owner", "172800 ")["token"]
         for timer in token, 999:
             self.pawl("set", f"timers/{timer}", lock, "--space", "etcd.meta", "--ttl", "2h")
         self.servers.kill(0)

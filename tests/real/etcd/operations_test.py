@@ -1,6 +1,5 @@
 """What probes, alerts and operators' tools ask of the etcd port."""
 
-import subprocess
 import unittest
 import urllib.request
 
@@ -48,19 +47,6 @@ class Operations(EtcdTest):
         self.assertEqual(list(self.client.LeaseTimeToLive(ID=leases[1], keys=True).keys), keys[1::2])
         self.client.LeaseRevoke(ID=leases[0])
         self.client.LeaseRevoke(ID=leases[1])
-
-
-class OlderLevel(Operations):
-    @classmethod
-    def setUpClass(cls):
-        cls.servers = cls.enterClassContext(etcd.running(BIN, 1, ["--bootstrap-level=3"]))
-        cls.client = cls.enterClassContext(Grpc(cls.servers.addresses[0]))
-
-    def test_import_needs_an_upgrade(self):
-        with etcd.running(None, 1) as source, etcd.running(BIN, 1, ["--bootstrap-level=3"]) as target:
-            done = subprocess.run([BIN / "pawl", "--endpoints", target.cluster.endpoints, "etcd", "import",
-                                   source.addresses[0]], capture_output=True, text=True)
-        self.assertIn("needs feature level 4", done.stderr)
 
 
 if __name__ == "__main__":

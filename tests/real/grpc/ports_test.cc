@@ -255,7 +255,7 @@ TEST_F(Ports, MemoryComesBackWhenTheGreedyHaveGone) {
   const Node& node = start_one({});
   const std::string name(1000, 'n');
   EXPECT_EQ(next(node, next_of(name)), "1");
-  const auto resident_mb = [&] { return figure(node, "pawl_resident_memory_bytes") >> 20U; };
+  const auto resident_mb = [&] { return figure(node, "process_resident_memory_bytes") >> 20U; };
   const std::uint64_t before_mb = resident_mb();
   {
     // Else the client's library would take all answers, though nobody reads them.
