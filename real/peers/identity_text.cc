@@ -62,8 +62,7 @@ std::string birth_text(const identity::Membership& membership) {
 
 constexpr std::string_view kEarlierClusterAdvice =
     "To keep its data, restart the empty nodes with --join, or use `pawld recover` or `pawld restore` if "
-    "that "
-    "cluster has lost its majority. To create an empty cluster anyway, run `pawl init --force`";
+    "that cluster has lost its majority. To create an empty cluster anyway, run `pawl init --force`";
 
 std::string earlier_cluster_text(const identity::Acquaintances& others) {
   std::vector<std::string> callers;
@@ -126,10 +125,9 @@ std::string refusal_text(identity::Refusal refusal, const std::string& path, con
           line.id.value, path);
     case TakenForMember:
       return "this node bootstrapped a single-node cluster, but another cluster lists it as a member, so "
-             "both could issue "
-             "the same sequence values. If this node lost its data, start it with an empty data directory "
-             "and "
-             "--join; if the other cluster is obsolete, stop its nodes and restart this one";
+             "both could issue the same sequence values. If this node lost its data, start it with an empty "
+             "data directory and --join; if the other cluster is obsolete, stop its nodes and restart this "
+             "one";
   }
   std::unreachable();
 }
