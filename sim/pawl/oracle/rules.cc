@@ -76,7 +76,9 @@ std::span<const OracleRule> rules_of_pawl() {
       {kSafeUpgrade,
        "A feature level is logged only after every member has confirmed it, never reaches an old version, "
        "and never decreases."},
-      {kOneCluster, "One member list bootstraps at most one cluster, even if a data directory is lost."},
+      {kOneCluster,
+       "One member list bootstraps at most one cluster, even if a data directory is lost, and only on an "
+       "order that names its administrator."},
       {kMemberStays,
        "A node with its own data directory and a correct command line is neither refused nor removed."},
       {kMembership,

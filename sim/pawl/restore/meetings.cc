@@ -67,11 +67,25 @@ struct MeetingCluster {
       known.named_at = LogIndex{1};
       known.addresses = addresses(nodes);
       known.source = source;
-      neighbourhood.start(node, identity::Membership(std::move(known), identity::Bootstrap::Held), members());
+      neighbourhood.start(node, {.known = std::move(known), .members = members()});
     }
   }
   void stop_in(Neighbourhood& neighbourhood) const {
     for (const std::uint64_t node : machines) neighbourhood.stop(node);
+  }
+
+  /// The operator stops, restarts, pauses or isolates each node.
+  void disturb_in(Neighbourhood& neighbourhood, Choices& choices) const {
+    using State = Neighbourhood::State;
+    const std::uint64_t usual = choices.choose("restore.disturbance", 4);
+    for (const std::uint64_t node : machines) {
+      const std::uint64_t kind = choices.chance("restore.other_disturbance", 200'000)
+                                     ? choices.choose("restore.disturbance", 4)
+                                     : usual;
+      if (kind == 0) neighbourhood.stop(node);
+      if (kind == 1) neighbourhood.restart(node);
+      if (kind > 1) neighbourhood.set_state(node, kind == 2 ? State::Paused : State::Isolated);
+    }
   }
 
   bool has_majority(const auto& counts) const {
@@ -113,49 +127,135 @@ std::pair<MeetingCluster, MeetingCluster> draw_meeting(Choices& choices) {
   return {earlier, restored};
 }
 
+void restart_some(const std::set<std::uint64_t>& machines, Neighbourhood& neighbourhood, Choices& choices) {
+  for (const std::uint64_t machine : machines)
+    if (choices.chance("restore.restarts_the_doubter", 500'000)) neighbourhood.restart(machine);
+}
+
+/// The initial members of a cluster, with empty data directories.
+class EmptyFounders {
+ public:
+  EmptyFounders(const MeetingCluster& old, identity::Bootstrap bootstrap, Neighbourhood& neighbourhood,
+                Choices& choices)
+      : neighbourhood_(neighbourhood), choices_(choices) {
+    for (NodeId node{1}; node.value <= old.founders; node = node.next()) {
+      const auto known =
+          identity::first_start({.id = node, .members = old.addresses(old.founders)}, 100 + node.value);
+      neighbourhood.start(node.value, {.known = known.value(), .bootstrap = bootstrap});
+      machines_.insert(node.value);
+    }
+  }
+
+  void restart_some() { sim::restart_some(machines_, neighbourhood_, choices_); }
+  bool initialize(bool is_forced) {
+    return neighbourhood_.initialize(1 + choices_.choose("restore.init_at", machines_.size()), is_forced,
+                                     kAdmin);
+  }
+  /// Returns `fault` if any of them begins a cluster within `time`.
+  std::string stay_empty(Duration time, const char* fault) {
+    return neighbourhood_.run(time, [&] { return count(has_begun) == 0 ? "" : fault; });
+  }
+  bool all_serve() const { return count(has_begun) == machines_.size(); }
+
+  /// The operator orders a cluster, and must get it.
+  std::string found(bool is_forced) {
+    neighbourhood_.run(kMeetingIsHeard, finds_nothing);
+    if (!initialize(is_forced)) return "a node refuses the operator's order to found a cluster";
+    neighbourhood_.run(kMeetingSettles, finds_nothing);
+    if (!all_serve()) return "a new cluster does not start although nothing holds it back";
+    const auto knows_admin = [](const identity::Membership& it) { return it.known().first_admin == kAdmin; };
+    return count(knows_admin) == machines_.size() ? "" : "a founder does not know the first administrator";
+  }
+
+ private:
+  static constexpr const char* kAdmin = "admin";
+  static bool has_begun(const identity::Membership& it) { return it.has_begun(); }
+
+  std::size_t count(bool (*counts)(const identity::Membership&)) const {
+    return static_cast<std::size_t>(std::ranges::count_if(machines_, [&](std::uint64_t machine) {
+      const identity::Acquaintances* it = neighbourhood_.at(machine);
+      return it != nullptr && counts(it->membership());
+    }));
+  }
+
+  Neighbourhood& neighbourhood_;
+  Choices& choices_;
+  std::set<std::uint64_t> machines_;
+};
+
+/// No member of the old cluster is left to call.
+std::string check_total_loss(const MeetingCluster& old, Choices& choices) {
+  Neighbourhood neighbourhood(choices);
+  EmptyFounders founders(old, identity::Bootstrap::AfterInit, neighbourhood, choices);
+  std::string fault =
+      founders.stay_empty(kMeetingSettles, "an empty cluster starts without an operator's order");
+  return fault.empty() ? founders.found(false) : fault;
+}
+
+/// `left` has yielded to `serving`.
+std::string check_yielding_lasts(const MeetingCluster& left, const MeetingCluster& serving,
+                                 Neighbourhood& neighbourhood, Choices& choices) {
+  const auto stays_out = [&](Duration time, const char* fault) {
+    return neighbourhood.run(time, [&] { return left.serves_in(neighbourhood) ? fault : ""; });
+  };
+  const auto initialize = [&](bool is_forced) {
+    for (const std::uint64_t machine : left.machines) neighbourhood.initialize(machine, is_forced, "");
+  };
+  initialize(true);
+  std::string fault = stays_out(seconds(1), "an order ends the yielding while the other cluster serves");
+  if (!fault.empty()) return fault;
+  serving.disturb_in(neighbourhood, choices);
+  restart_some(left.machines, neighbourhood, choices);
+  initialize(false);
+  fault = stays_out(kMeetingSettles, "a cluster that has yielded serves again once the other is silent");
+  if (!fault.empty()) return fault;
+  serving.stop_in(neighbourhood);
+  initialize(true);
+  neighbourhood.run(kMeetingIsHeard, finds_nothing);
+  return left.serves_in(neighbourhood) == left.could_serve() ? ""
+                                                             : "a forced order does not end the yielding";
+}
+
 }  // namespace
 
 std::string check_wiped_founders(Choices& choices) {
-  const std::uint64_t founders = 1 + choices.choose("restore.founders", 3);
-  MeetingCluster old{.number = 1, .nodes = founders + 1, .founders = founders};
+  const std::uint64_t count = 1 + choices.choose("restore.founders", 3);
+  MeetingCluster old{.number = 1, .nodes = count + 1, .founders = count};
   old.nodes += choices.choose("restore.later_members", 3);
   old.spelling = choices.choose("restore.spelling", Neighbourhood::kSpellings);
-  for (std::uint64_t node = founders + 1; node <= old.nodes; ++node) old.machines.insert(node);
+  if (choices.chance("restore.loses_all_disks", 300'000)) return check_total_loss(old, choices);
+  for (std::uint64_t node = count + 1; node <= old.nodes; ++node) old.machines.insert(node);
   Neighbourhood neighbourhood(choices);
   old.start_in(neighbourhood);
-  std::uint64_t directories = 100;
-  const auto start_founders = [&](identity::Bootstrap bootstrap) {
-    for (NodeId node{1}; node.value <= founders; node = node.next()) {
-      const auto known =
-          identity::first_start({.id = node, .members = old.addresses(founders)}, ++directories);
-      neighbourhood.start(node.value, identity::Membership(known.value(), bootstrap), std::nullopt);
-    }
-  };
-  const auto count_serving = [&] {
-    std::uint64_t count = 0;
-    for (std::uint64_t node = 1; node <= founders; ++node)
-      if (const auto* it = neighbourhood.at(node); it != nullptr && it->membership().has_begun()) ++count;
-    return count;
-  };
-
   neighbourhood.run(milliseconds(static_cast<std::int64_t>(choices.choose("restore.wiped_after", 2000))),
                     finds_nothing);
-  start_founders(identity::Bootstrap::Held);
-  std::string fault = neighbourhood.run(kMeetingSettles, [&] {
-    return count_serving() == 0 ? "" : "an empty cluster starts while members of the old one call";
-  });
+
+  const bool needs_init = choices.chance("restore.needs_init", 500'000);
+  EmptyFounders founders(old,
+                         needs_init ? identity::Bootstrap::AfterInit : identity::Bootstrap::AfterListening,
+                         neighbourhood, choices);
+  constexpr const char* kWhileCalled = "an empty cluster starts while members of the old one call";
+  // The order may come before the first call.
+  const auto delay = milliseconds(static_cast<std::int64_t>(choices.choose("restore.init_after", 2000)));
+  std::string fault = founders.stay_empty(delay, kWhileCalled);
+  founders.initialize(false);
+  if (fault.empty()) fault = founders.stay_empty(kMeetingSettles, kWhileCalled);
   if (!fault.empty()) return fault;
-  // A single node has exited with advice, and exits again if it is called.
-  const bool is_forced = founders > 1 && choices.chance("restore.forces_bootstrap", 500'000);
-  if (!is_forced) old.stop_in(neighbourhood);
-  if (is_forced || founders == 1)
-    start_founders(is_forced ? identity::Bootstrap::Allowed : identity::Bootstrap::Held);
-  neighbourhood.run(kMeetingSettles, finds_nothing);
-  if (count_serving() != founders) return "a new cluster does not start although nothing holds it back";
-  if (founders == 1) return {};
+
+  old.disturb_in(neighbourhood, choices);
+  founders.restart_some();
+  constexpr const char* kAfterSilence = "an empty cluster starts once members of the old one are silent";
+  fault = founders.stay_empty(kMeetingIsHeard, kAfterSilence);
+  founders.initialize(false);
+  if (fault.empty()) fault = founders.stay_empty(kMeetingSettles, kAfterSilence);
+  if (!fault.empty()) return fault;
+
+  // A one-node cluster exits with advice if it is called as a member.
+  if (count == 1) old.stop_in(neighbourhood);
+  if (fault = founders.found(true); !fault.empty() || count == 1) return fault;
   old.start_in(neighbourhood);
   return neighbourhood.run(kMeetingIsHeard, [&] {
-    return count_serving() == founders ? "" : "a caller stops a cluster that already serves";
+    return founders.all_serve() ? "" : "a caller stops a cluster that already serves";
   });
 }
 
@@ -183,11 +283,8 @@ std::string check_restore_beside_a_cluster(Choices& choices) {
   if (earlier_serves && restored_serves) return "two clusters serve at each other's addresses";
   if (!earlier_serves && !restored_serves)
     return earlier.could_serve() || restored.could_serve() ? "both clusters yield" : "";
-  (earlier_serves ? earlier : restored).stop_in(neighbourhood);
-  neighbourhood.run(seconds(1), finds_nothing);
-  const MeetingCluster& left = earlier_serves ? restored : earlier;
-  return left.serves_in(neighbourhood) == left.could_serve() ? ""
-                                                             : "a cluster yields to one that has stopped";
+  return earlier_serves ? check_yielding_lasts(restored, earlier, neighbourhood, choices)
+                        : check_yielding_lasts(earlier, restored, neighbourhood, choices);
 }
 
 }  // namespace pawl::sim

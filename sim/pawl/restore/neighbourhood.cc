@@ -22,21 +22,39 @@ Address Neighbourhood::address_of(std::uint64_t machine, std::uint64_t spelling)
   return {fmt::format("{}{}", kHostPrefixes.at(spelling), machine), 7421};
 }
 
-void Neighbourhood::start(std::uint64_t machine, identity::Membership membership,
-                          const std::optional<raft::Configuration>& members) {
+void Neighbourhood::start(std::uint64_t machine, Setup setup) {
   stop(machine);
   wire::Greeting own;
   own.life = ++lives_;
   own.levels.supported = kSupportedLevel;
-  Process process{identity::Acquaintances(std::move(membership), own, std::nullopt)};
-  if (members) process.others.follow(*members, {.since = LogIndex{1}, .members = *members});
-  keep_time(processes_.emplace(machine, std::move(process)).first->second);
+  identity::Acquaintances others(identity::Membership(setup.known, setup.bootstrap), own, std::nullopt);
+  if (setup.members) others.follow(*setup.members, {.since = LogIndex{1}, .members = *setup.members});
+  processes_.emplace(machine,
+                     Process{.setup = std::move(setup), .others = std::move(others), .started_at = now_});
 }
 
 void Neighbourhood::stop(std::uint64_t machine) {
-  auto stopped = processes_.extract(machine);
-  if (!stopped) return;
-  for (auto& [target, link] : stopped.mapped().links) close(target, link);
+  if (processes_.contains(machine)) disconnect(machine);
+  processes_.erase(machine);
+}
+
+void Neighbourhood::restart(std::uint64_t machine) {
+  Setup setup = processes_.at(machine).setup;
+  setup.known = processes_.at(machine).others.membership().known();
+  start(machine, std::move(setup));
+}
+
+void Neighbourhood::set_state(std::uint64_t machine, State state) {
+  processes_.at(machine).state = state;
+  if (state == State::Isolated) disconnect(machine);
+}
+
+bool Neighbourhood::initialize(std::uint64_t machine, bool is_forced, const std::string& admin) {
+  return processes_.at(machine).others.initialize(is_forced, admin).has_value();
+}
+
+void Neighbourhood::disconnect(std::uint64_t machine) {
+  for (auto& [target, link] : processes_.at(machine).links) close(target, link);
   for (auto& [other, process] : processes_)
     if (const auto link = process.links.find(machine); link != process.links.end())
       close(machine, link->second);
@@ -51,14 +69,15 @@ std::string Neighbourhood::run(Duration duration, const std::function<std::strin
   for (const Duration until = now_ + duration; now_ < until;) {
     now_ = now_ + kNeighbourStep;
     for (auto& [machine, process] : processes_) {
-      if (process.others.refusal()) continue;
+      if (process.others.refusal() || process.state != State::Running) continue;
       for (const auto& [node, address] : process.others.links()) call(machine, process, node, address);
     }
     for (auto& [machine, process] : processes_) {
-      if (process.others.refusal()) continue;
+      if (process.others.refusal() || process.state == State::Paused) continue;
       for (const std::string& host : process.others.hosts_to_resolve())
         process.others.resolved(host, {number_of_machine(machine_named(host))});
-      keep_time(process);
+      if (const auto time = process.others.listening(); time && now_ >= process.started_at + *time)
+        process.others.end_listening();
     }
     if (std::string fault = check(); !fault.empty()) return fault;
   }
@@ -79,6 +98,7 @@ void Neighbourhood::call(std::uint64_t machine, Process& process, NodeId node, c
   link.next_attempt = now_ + link.pause;
   // Every other machine without a process is switched off, and stays silent.
   if (at(target) == nullptr) return target % 2 == 0 ? process.others.refused_at(node) : void();
+  if (processes_.at(target).state != State::Running) return;
   const wire::Greeting greeting = process.others.greeting_to(node);
   if (is_open && greeting == link.told) return;
   if (!is_open) link.connection = last_connection_ = last_connection_.next();
@@ -91,12 +111,6 @@ void Neighbourhood::close(std::uint64_t target, Link& link) {
   const identity::Connection connection = std::exchange(link.connection, {});
   link.next_attempt = now_ + link.pause;
   if (const auto it = processes_.find(target); it != processes_.end()) it->second.others.ended(connection);
-}
-
-void Neighbourhood::keep_time(Process& process) const {
-  const std::optional<identity::ListeningPeriod> period = process.others.listening().period();
-  if (std::exchange(process.timed, period) != period && period) process.listens_until = now_ + period->length;
-  if (period && now_ >= process.listens_until) process.others.end_listening();
 }
 
 }  // namespace pawl::sim

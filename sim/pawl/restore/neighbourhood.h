@@ -21,10 +21,23 @@ class Neighbourhood {
 
   explicit Neighbourhood(Choices& choices) : choices_(&choices) {}
 
-  /// `members` are those in the node's log; none if it has no log.
-  void start(std::uint64_t machine, identity::Membership membership,
-             const std::optional<raft::Configuration>& members);
+  /// What a process starts from.
+  struct Setup {
+    identity::KnownCluster known;
+    identity::Bootstrap bootstrap = identity::Bootstrap::AfterInit;
+    /// Those in the node's log; none if it has no log.
+    std::optional<raft::Configuration> members{};
+  };
+  /// A paused process does nothing, but its connections stay open. An isolated one runs without any.
+  enum class State : std::uint8_t { Running, Paused, Isolated };
+
+  void start(std::uint64_t machine, Setup setup);
   void stop(std::uint64_t machine);
+  /// Starts the machine's process again on what it has stored.
+  void restart(std::uint64_t machine);
+  void set_state(std::uint64_t machine, State state);
+  /// `pawl init` at that machine. Returns whether the node takes the order.
+  bool initialize(std::uint64_t machine, bool is_forced, const std::string& admin);
   /// Calls `check` after each step, and returns its first result that is not empty.
   std::string run(Duration duration, const std::function<std::string()>& check);
 
@@ -41,16 +54,17 @@ class Neighbourhood {
     Duration next_attempt{};
   };
   struct Process {
+    Setup setup;
     identity::Acquaintances others;
+    State state = State::Running;
     /// By machine.
     std::map<std::uint64_t, Link> links{};
-    std::optional<identity::ListeningPeriod> timed{};
-    Duration listens_until{};
+    Duration started_at{};
   };
 
   void call(std::uint64_t machine, Process& process, NodeId node, const Address& address);
   void close(std::uint64_t target, Link& link);
-  void keep_time(Process& process) const;
+  void disconnect(std::uint64_t machine);
 
   Choices* choices_;
   Duration now_;

@@ -60,11 +60,13 @@ std::string check_return_of_source(PawlSession& me) {
 
   std::set<std::uint64_t> callers;
   const auto groups = me.oracles().groups();
+  bool must_yield = false;
   const auto check = [&]() -> std::string {
     const auto calls = [&](NodeId member) { return callers.contains(node_of(member).value); };
     const bool can_serve = std::ranges::any_of(
         groups, [&](const Oracles& it) { return has_majority(it.logs().committed_members(), calls); });
-    if (restored.yields() == (can_serve && !is_drill)) return {};
+    must_yield = must_yield || (can_serve && !is_drill);
+    if (restored.yields() == must_yield) return {};
     return fmt::format("the restored cluster {} while nodes {} of {} call",
                        restored.yields() ? "yields" : "serves", fmt::join(callers, ", "),
                        is_stray ? "an unrelated cluster" : "its source");

@@ -7,8 +7,8 @@
 
 namespace pawl::sim {
 
-/// Draws which of them do. The restored cluster must yield just while they can serve a group. Returns what is
-/// wrong, or an empty string.
+/// Draws which of them do. The restored cluster must yield from when they can serve a group, also after they
+/// have stopped. Returns what is wrong, or an empty string.
 std::string check_return_of_source(PawlSession& me);
 
 }  // namespace pawl::sim

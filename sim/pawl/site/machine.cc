@@ -1,5 +1,7 @@
 #include "sim/pawl/site/machine.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iterator>
 
@@ -11,6 +13,7 @@ namespace pawl::sim {
 namespace {
 
 constexpr Duration kRestartsAfter = milliseconds(100);
+constexpr Duration kInitPause = milliseconds(50);
 
 /// No two folders and no two processes of a run have the same.
 std::uint64_t number_of(const Boot<Site>& boot) { return mix(boot.life << 8U | boot.host.value) | 1U; }
@@ -50,7 +53,11 @@ Machine::Machine(const Boot<Site>& boot, Choices& choices)
                            .birth = {},
                            .life = options_.life,
                            .levels = {.supported = version_}};
-  others_.emplace(identity::Membership(*std::move(known), identity::Bootstrap::Held), own, line.groups);
+  others_.emplace(identity::Membership(*std::move(known), identity::Bootstrap::AfterInit), own, line.groups);
+  // Links here call ten times as often as real ones.
+  if (const auto time = others_->listening())
+    listens_until_ = boot.now.monotonic + nanoseconds(time->ns / 10);
+  if (const auto delay = draw_init_delay(host_, choices)) init_at_ = boot.now.monotonic + *delay;
 }
 
 /// An old version starts only on a directory that it can open, and the operator soon replaces it.
@@ -68,15 +75,18 @@ void Machine::draw_version(const Boot<Site>& boot, Choices& choices) {
   }
 }
 
-/// Links here call ten times as often as real ones.
 void Machine::time_listening(Instant now) {
-  if (now >= listens_until_ && others_->listening().period() == timed_period_) {
-    others_->end_listening();
-    has_followed_ = true;
-  }
-  const std::optional<identity::ListeningPeriod>& period = others_->listening().period();
-  if (std::exchange(timed_period_, period) != period)
-    listens_until_ = period ? now + nanoseconds(period->length.ns / 10) : kNever;
+  if (now < listens_until_) return;
+  listens_until_ = kNever;
+  others_->end_listening();
+  has_followed_ = true;
+}
+
+/// As `pawl init` does, the operator repeats the order until no node waits for it. It is never forced.
+void Machine::initialize(Instant now) {
+  if (now < init_at_) return;
+  init_at_ = others_->awaits_init() ? now + kInitPause : kNever;
+  if (others_->initialize(false, fmt::format("admin-{}", host_.value))) has_followed_ = was_ordered_ = true;
 }
 
 void Machine::finalize_upgrade(Instant now) {
@@ -127,6 +137,7 @@ Effects<Site> Machine::step(Now now, std::vector<Input<Site>>&& inputs, Choices&
 
   incoming_.end_silent_ones(now.monotonic, *others_);
   time_listening(now.monotonic);
+  initialize(now.monotonic);
   refusal_ = others_->refusal();
   if (!node_ && !refusal_ && others_->membership().has_begun()) begin(now, choices);
   node::NodeEffects did = node_ && !refusal_ ? step_node(now, choices) : node::NodeEffects{};
@@ -138,7 +149,8 @@ Effects<Site> Machine::step(Now now, std::vector<Input<Site>>&& inputs, Choices&
   for (const node::ReadRows& it : did.read) effects.lookup.push_back({it.part, it});
   for (node::ClientReply& it : did.reply)
     effects.answer.emplace_back(RequestId{it.client.value}, std::move(it.outcome));
-  if (!refusal_) effects.wake_at = std::min({looked_at_, listens_until_, outgoing_.wake_at(), did.wake_at});
+  if (!refusal_)
+    effects.wake_at = std::min({looked_at_, listens_until_, init_at_, outgoing_.wake_at(), did.wake_at});
   return effects;
 }
 

@@ -30,6 +30,8 @@ class Machine {
   const identity::Membership* membership() const { return others_ ? &others_->membership() : nullptr; }
   const node::Node* node() const { return node_ ? &*node_ : nullptr; }
   bool is_spare() const { return sim::is_spare(*plan_, host_); }
+  /// Whether this process has taken `pawl init` from the operator.
+  bool was_ordered() const { return was_ordered_; }
   /// Why it did not start, or go on.
   std::optional<identity::Refusal> refusal() const { return refusal_; }
   std::optional<Exit> exit() const;
@@ -38,6 +40,7 @@ class Machine {
   bool is_left_behind() const;
   void draw_version(const Boot<Site>& boot, Choices& choices);
   void time_listening(Instant now);
+  void initialize(Instant now);
   void finalize_upgrade(Instant now);
   void take(Input<Site>&& input, Instant now, Effects<Site>& effects);
   void begin(Now now, Choices& choices);
@@ -54,8 +57,9 @@ class Machine {
   Instant finalize_at_ = kNever;
   std::optional<identity::Refusal> refusal_;
   std::optional<identity::Acquaintances> others_;
-  std::optional<identity::ListeningPeriod> timed_period_;
   Instant listens_until_ = kNever;
+  Instant init_at_ = kNever;
+  bool was_ordered_ = false;
   Incoming incoming_;
   Outgoing outgoing_;
 

@@ -109,4 +109,10 @@ Start draw_start(const PlainPlan& plan, HostId host, std::uint64_t life, const S
   return {.line = std::move(line), .mistake = mistake.name, .patience = draw_patience(choices)};
 }
 
+std::optional<Duration> draw_init_delay(HostId host, Choices& choices) {
+  if (host.value != 1 && !choices.chance("operator.inits_elsewhere", 200'000)) return std::nullopt;
+  const bool is_late = choices.chance("operator.inits_late", 200'000);
+  return milliseconds(static_cast<std::int64_t>(choices.choose("operator.init_ms", is_late ? 800 : 100)));
+}
+
 }  // namespace pawl::sim

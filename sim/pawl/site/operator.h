@@ -32,4 +32,7 @@ struct Start {
 Start draw_start(const PlainPlan& plan, HostId host, std::uint64_t life, const SiteFolder& folder,
                  Choices& choices);
 
+/// How long after a start the operator runs `pawl init` there; none: not at all. Machine 1 always gets it.
+std::optional<Duration> draw_init_delay(HostId host, Choices& choices);
+
 }  // namespace pawl::sim

@@ -170,7 +170,14 @@ void SiteOracles::stepped(const StepSeen<Site>& step) {
   if (const auto refusal = machine.refusal(); refusal && is_sound_[step.host])
     findings().violated(oracle::kMemberStays,
                         fmt::format("node {} exits: {}", step.host.value, name_of(*refusal)));
+  is_ordered_ = is_ordered_ || machine.was_ordered();
   if (machine.node() == nullptr) return;
+  if (!is_ordered_) findings().violated(oracle::kOneCluster, "a cluster began without the operator's order");
+  const bool has_entries = machine.node()->group(kFirstGroup).raft().status().last > LogIndex{};
+  if (has_entries && machine.membership()->known().first_admin.empty())
+    findings().violated(
+        oracle::kOneCluster,
+        fmt::format("machine {} has entries, but knows no first administrator", step.host.value));
   if (const std::string wrong = levels_.check(machine); !wrong.empty())
     findings().violated(oracle::kSafeUpgrade, wrong);
   const std::vector<birth::Incarnation>& founders = machine.membership()->known().record.members;

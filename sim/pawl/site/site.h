@@ -74,6 +74,7 @@ class SiteOracles : public PlainOracles<Site> {
 
  private:
   LevelOracle levels_;
+  bool is_ordered_ = false;
   /// Of the cluster that began first.
   std::vector<birth::Incarnation> founders_;
   /// By group and term: which start of which machine led.
