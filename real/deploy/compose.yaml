@@ -13,6 +13,9 @@ x-node: &node
     - --resp=0.0.0.0:7422
     - --http=0.0.0.0:7423
     - --rest=0.0.0.0:7424
+    - --insecure
+    # This cluster is thrown away, so it need not wait for `pawl init`.
+    - --force-bootstrap
   # No node may depend on another's health, because bootstrap needs all three.
   healthcheck:
     test: [CMD, curl, -fsS, "http://127.0.0.1:7423/readyz"]

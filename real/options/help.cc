@@ -70,7 +70,7 @@ constexpr std::string_view kIntroduction =
     "\n"
     "Examples:\n"
     "  pawld --dev\n"
-    "  pawld --id 1 --members 1=a:7421,2=b:7421,3=c:7421 --grpc 0.0.0.0:7420\n"
+    "  pawld --id 1 --members 1=a:7421,2=b:7421,3=c:7421 --insecure\n"
     "  pawld --config /etc/pawl/pawld.conf\n"
     "\n"
     "Commands:\n";

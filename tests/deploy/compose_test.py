@@ -27,7 +27,11 @@ class Compose(machines.MachineTest):
     def test_default_command_of_the_image(self):
         image = dict(re.findall(r"^([A-Z]+) (.*)", (DEPLOY / "Containerfile").read_text(), re.MULTILINE))
         machine, client = self.container("one"), self.container("client")
-        machine.start_as_image_user(*json.loads(image["ENTRYPOINT"]), *json.loads(image["CMD"]))
+        command = [*json.loads(image["ENTRYPOINT"]), *json.loads(image["CMD"])]
+        with self.assertRaisesRegex(AssertionError, "PAWLD_INSECURE"):
+            machine.shell(shlex.join(command))
+        machine.start_as_image_user("env", "PAWLD_INSECURE=1", *command)
+        machine.shell("pawl init")
         self.assertIn("next orders 1", client.shell("pawl --endpoints one:7420 next-sequence orders --create"))
         machine.run("test", "-e", image["VOLUME"] + "/pawl-data/identity")
 

@@ -12,8 +12,8 @@ CHART = (DEPLOY / "helm", "--namespace=default", "--set=image.repository=pawl")
 DOMAIN = "pawl-peers.default.svc.cluster.local"
 
 
-def render(*settings):
-    flags = [f"--set={setting}" for setting in settings]
+def render(*settings, is_secure=False):
+    flags = [f"--set={setting}" for setting in (*settings, *([] if is_secure else ["insecure=true"]))]
     output("helm", "lint", "--strict", *CHART, *flags)
     return {(item["kind"], item["metadata"]["name"]): item.get("spec") or item["data"]
             for item in yaml.safe_load_all(output("helm", "template", "pawl", *CHART, *flags))}
@@ -74,8 +74,8 @@ class Pod:
 
 
 class Helm(machines.MachineTest):
-    def pods(self, *settings):
-        objects = render(*settings)
+    def pods(self, *settings, is_secure=False):
+        objects = render(*settings, is_secure=is_secure)
         self.hosts[DOMAIN] = 1
         return [Pod(self, objects, ordinal) for ordinal in range(objects["StatefulSet", "pawl"]["replicas"])]
 
@@ -83,18 +83,22 @@ class Helm(machines.MachineTest):
         pods = self.pods(f"initialMembers={initial}", f"addedMembers={added}")
         for pod in pods:
             pod.start()
+        eventually(lambda: pods[0].pawl("init"))
         for node, pod in enumerate(pods[initial:], initial + 1):
             pod.wait_until_live()
             eventually(lambda: pods[0].pawl(f"member add {node}"))
         eventually(lambda: pods[0].pawl("health"))
         return pods
 
-    def bootstrap(self, pods):
-        pods[0].start()
-        pods[0].wait_until_live()
-        pods[0].wait_until_ready(False)
-        for pod in pods[1:]:
+    def start_without_cluster(self, pods):
+        for pod in pods:
             pod.start()
+            pod.wait_until_live()
+        pods[0].wait_until_ready(False)
+
+    def bootstrap(self, pods):
+        self.start_without_cluster(pods)
+        pods[0].pawl("init")
         for value, pod in enumerate(pods, 1):
             pod.wait_until_ready()
             self.assertIn(f"next orders {value}", pod.pawl("next-sequence orders --create"))
@@ -117,6 +121,11 @@ class Helm(machines.MachineTest):
                                ("backup.schedule=@hourly", "set backup.claimName to")):
             with self.assertRaisesRegex(AssertionError, f"(?s)exited with.*{cause}"):
                 render(setting)
+
+    def test_an_upgrade_must_say_whether_the_release_is_open(self):
+        for setting, status in ("restore=false", 1), ("insecure=true", 0), ("tls.secretName=pawl-tls", 0):
+            done = attempt("helm", "template", "pawl", *CHART, "--is-upgrade", f"--set={setting}")
+            self.assertEqual((status, status == 1), (done.returncode, "set insecure=true" in done.stderr))
 
     def test_reschedule_and_grow(self):
         *pods, added = self.pods("addedMembers=1", "extraArgs={--groups=2}")
@@ -252,16 +261,16 @@ class Helm(machines.MachineTest):
         self.assertEqual("", pod.pre_stop().stdout.readline())
 
     def test_tls_and_authentication(self):
-        pods = self.pods("tls.secretName=pawl-tls")
+        pods = self.pods(is_secure=True)
         first = pods[0].machine
         first.shell(shell_blocks("docs/containers.md", "Kubernetes")[0])
         for pod in pods:
             [path] = [mount["mountPath"] for mount in pod.spec["volumeMounts"] if mount["name"] == "tls"]
             for key, file in {"ca.crt": "ca.crt", "tls.crt": "node-1.crt", "tls.key": "node-1.key"}.items():
                 pod.machine.shell(f"install -D -m 440 -g 7420 /mnt/{first.name}/certs/{file} {path}/{key}")
-        self.bootstrap(pods)
-        [enable] = [block for block in shell_blocks("docs/deploy.md", "Three nodes") if "auth enable" in block]
-        first.shell(enable.replace("a:7420,b:7420,c:7420", "localhost:7420"))
+        self.start_without_cluster(pods)
+        [init] = [block for block in shell_blocks("docs/deploy.md", "Three nodes") if "pawl init" in block]
+        first.shell(init.replace("a:7420,b:7420,c:7420", "localhost:7420"))
         first.stop()
         hook = pods[2].pre_stop()
         self.assertIn("waiting", hook.stdout.readline())

@@ -124,7 +124,7 @@ class Chart(machines.MachineTest):
         first, *_ = pods = [helm_test.Pod(self, usual, ordinal) for ordinal in range(3)]
         for pod in pods:
             pod.start()
-        eventually(lambda: first.pawl("health"))
+        eventually(lambda: first.pawl("init"))
 
         def restore():
             restoring = helm_test.render("etcd.enabled=true", "restore=true")

@@ -3,9 +3,9 @@
 import machines
 from support import eventually, require, shell_blocks
 
-# /mnt holds every machine's home directory. Exports last from one block to the next, as in one terminal.
+# /mnt holds every machine's home directory, where all copies go. Exports last from one block to the next, as in one terminal.
 TERMINAL = """
-scp() { local host=${!#}; cp "${@:1:$#-1}" "/mnt/${host%:}/"; }
+scp() { local host=${!#}; cp "${@:1:$#-1}" "/mnt/${host%%:*}/"; }
 touch .exports; . ./.exports; trap 'export -p >.exports' EXIT
 """
 
@@ -33,6 +33,8 @@ class ServiceTest(machines.MachineTest):
                   "# On the workstation": [workstation]}
         for block in shell_blocks("docs/deploy.md", "Three nodes"):
             for number, machine in enumerate(places[block.splitlines()[0]], 1):
+                if "\nID=1 " in block:
+                    machine.shell("mv ca.crt node-* /etc/pawl/")
                 printed = machine.shell(TERMINAL + block.replace("\nID=1 ", f"\nID={number} "))
         self.assertIn("next shop/orders 1", printed)
         return nodes, workstation
@@ -59,6 +61,16 @@ class Service(ServiceTest):
             self.assertIn(f"next shop/orders {value}", workstation.shell(TERMINAL + "pawl next-sequence shop/orders"))
             node.shell("systemctl start pawld")
             workstation.wait_for(TERMINAL + "pawl health")
+
+        for node in nodes:
+            node.shell("systemctl stop pawld; rm -r /var/lib/pawl/*")
+        for node in nodes:
+            node.shell("systemctl start pawld")
+            node.wait_for("journalctl -u pawld -n 5 | grep 'pawl init'")
+        for login in "", "env -u PAWL_TLS_CERT -u PAWL_TLS_KEY ":
+            workstation.shell(TERMINAL + f"! {login}pawl --timeout 4 next-sequence shop/orders --create || exit 1")
+        self.assertIn("next shop/orders 1",
+                      workstation.shell(TERMINAL + "pawl init; pawl next-sequence shop/orders --create"))
 
     def test_scheduled_backups(self):
         nodes, workstation = self.secured_cluster()
@@ -116,10 +128,10 @@ class Service(ServiceTest):
         nodes = [self.node(name) for name in "abc"]
         for number, node in enumerate(nodes, 1):
             node.shell(f"""dpkg -i pawl_*.deb; sed -i 's/^id: 1/id: {number}/' /etc/pawl/pawld.conf
-                echo 'members: "1=a:7421,2=b:7421,3=c:7421" grpc: "0.0.0.0:7420"' >>/etc/pawl/pawld.conf
+                echo 'members: "1=a:7421,2=b:7421,3=c:7421" grpc: "0.0.0.0:7420" insecure: true' >>/etc/pawl/pawld.conf
                 systemctl start pawld""")
         first = nodes[0]
-        first.wait_for("pawl health")
+        first.shell("pawl init")
         first.shell("pawl reserve-sequence invoices 500 --create; pawl backup pawl.backup")
         places = {"# On each node": nodes, "# On a": [first], "# On the workstation": [first]}
         for block in shell_blocks("docs/recovery.md", "Restore a backup"):
@@ -146,13 +158,14 @@ class Service(ServiceTest):
 
     def test_restarts_until_the_address_exists(self):
         node = self.node("a")
-        node.shell("""dpkg -i pawl_*.deb; echo 'alone: true resp: "192.0.2.99:7422"' >>/etc/pawl/pawld.conf""")
+        node.shell("""dpkg -i pawl_*.deb
+            echo 'alone: true insecure: true resp: "192.0.2.99:7422"' >>/etc/pawl/pawld.conf""")
         override(node, "RestartSec=10ms")
         node.shell("systemctl start --no-block pawld")
         for count in range(5, 40, 5):
             eventually(lambda: self.assertGreater(int(unit(node, "NRestarts")), count))
         node.shell("ip address add 192.0.2.99/24 dev eth0")
-        self.assertIn("next orders 1", node.shell("pawl next-sequence orders --create"))
+        self.assertIn("next orders 1", node.shell("pawl init; pawl next-sequence orders --create"))
 
 
 if __name__ == "__main__":

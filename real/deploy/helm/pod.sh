@@ -22,7 +22,7 @@ pause() {
   sleep 1
 }
 
-# Initial members without data would form a second cluster if only added pods remembered the first.
+# With --members, an initial member without data would not rejoin a cluster that only added pods remember.
 # So this waits until one pod reports a cluster, or all added pods report none.
 cluster_exists() {
   while true; do
@@ -43,7 +43,7 @@ must_join() {
   if [ "$id" -gt "$INITIAL_MEMBERS" ]; then
     true
   elif [ -e $members_file ]; then
-    # After an unfinished join, --members would bootstrap.
+    # After an unfinished join, --members would wait for `pawl init`.
     grep -q '^join:' $members_file
   else
     [ "$pod_count" -gt "$INITIAL_MEMBERS" ] && cluster_exists

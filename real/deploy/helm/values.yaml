@@ -6,11 +6,11 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The nodes that bootstrap the cluster. Permanent.
+# The nodes that form the cluster when you run `pawl init`. Permanent.
 initialMembers: 3
 # Further nodes. Each starts with --join and becomes ready after `pawl member add ID`.
 addedMembers: 0
-# The first pod waits for a backup instead of bootstrapping; see containers.md.
+# The first pod waits for a backup instead of `pawl init`; see containers.md.
 restore: false
 # No pod starts its node, so that you can recover from a lost quorum; see containers.md.
 recover: false
@@ -21,8 +21,10 @@ extraArgs: []
 clusterDomain: cluster.local
 
 tls:
-  # A secret with ca.crt, tls.crt and tls.key. Empty disables TLS.
+  # A secret with ca.crt, tls.crt and tls.key; see containers.md. Defaults to RELEASE-tls, or with `insecure` to no TLS.
   secretName: ""
+# Serves plain text, and clients without a certificate while access control is off: for a trusted network or a service mesh.
+insecure: false
 
 etcd:
   # Serves the etcd v3 API on port 2379.

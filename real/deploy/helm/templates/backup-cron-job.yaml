@@ -1,4 +1,5 @@
 {{- if (.Values.backup).schedule }}
+{{- $tlsSecret := include "pawl.tlsSecret" . }}
 {{- $endpoints := list }}
 {{- range until (add .Values.initialMembers .Values.addedMembers | int) }}
 {{- $endpoints = append $endpoints (printf "%s-%d.%s:7420" $.Release.Name . (include "pawl.domain" $)) }}
@@ -40,7 +41,7 @@ spec:
               args:
                 - --timeout=2m
                 - --endpoints={{ join "," $endpoints }}
-                {{- if .Values.tls.secretName }}
+                {{- if $tlsSecret }}
                 - --tls-ca=/etc/pawl/tls/ca.crt
                 {{- end }}
                 {{- if .Values.backup.tokenSecretName }}
@@ -56,6 +57,10 @@ spec:
                 {{- $_ := required "backup.prune needs backup.upload" $.Values.backup.upload }}
                 - {{ printf "--prune=%s" (replace "$" "$$" .) | quote }}
                 {{- end }}
+              {{- if .Values.insecure }}
+              env:
+                - {name: PAWL_INSECURE, value: "1"}
+              {{- end }}
               {{- with .Values.backup.envSecretName }}
               envFrom:
                 - secretRef: {name: {{ quote . }}}
@@ -66,7 +71,7 @@ spec:
                 capabilities: {drop: [ALL]}
               volumeMounts:
                 - {name: backups, mountPath: /var/lib/pawl-backups}
-                {{- if .Values.tls.secretName }}
+                {{- if $tlsSecret }}
                 - {name: tls, mountPath: /etc/pawl/tls, readOnly: true}
                 {{- end }}
                 {{- if .Values.backup.tokenSecretName }}
@@ -76,7 +81,7 @@ spec:
             - name: backups
               persistentVolumeClaim:
                 claimName: {{ required "set backup.claimName to a volume claim for the backups" .Values.backup.claimName | quote }}
-            {{- with .Values.tls.secretName }}
+            {{- with $tlsSecret }}
             # Without the nodes' key.
             - name: tls
               secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}

@@ -1,9 +1,11 @@
+{{- include "pawl.checkUpgrade" . }}
 {{- $domain := include "pawl.domain" . }}
+{{- $tlsSecret := include "pawl.tlsSecret" . }}
 {{- $stopWait := hasKey .Values "stopWaitSeconds" | ternary .Values.stopWaitSeconds 3600 | int }}
 {{- $repository := required "set image.repository to the image that you built" .Values.image.repository }}
 {{- $zoneLabel := (.Values.zones).nodeLabel }}
 {{- if and $zoneLabel (.Values.zones).names }}{{ fail "set either zones.nodeLabel or zones.names" }}{{ end }}
-{{- $scheme := empty .Values.tls.secretName | ternary "HTTP" "HTTPS" -}}
+{{- $scheme := empty $tlsSecret | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -68,10 +70,14 @@ spec:
             {{- if (.Values.etcd).enabled }}
             - --etcd=0.0.0.0:2379
             {{- end }}
-            {{- if .Values.tls.secretName }}
+            {{- if $tlsSecret }}
             - --tls-ca=/etc/pawl/tls/ca.crt
             - --tls-cert=/etc/pawl/tls/tls.crt
             - --tls-key=/etc/pawl/tls/tls.key
+            {{- end }}
+            {{- if .Values.insecure }}
+            {{- $service := printf "%s.%s" .Release.Name .Release.Namespace }}
+            - --allow-host={{ .Release.Name }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.{{ .Values.clusterDomain }}
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
@@ -97,9 +103,13 @@ spec:
             {{- if .Values.recover }}
             - {name: AWAIT_RECOVERY, value: "yes"}
             {{- end }}
+            {{- if .Values.insecure }}
+            - {name: PAWLD_INSECURE, value: "1"}
+            - {name: PAWL_INSECURE, value: "1"}
+            {{- end }}
             # For `kubectl exec POD -- pawl ...`.
             - {name: PAWL_ENDPOINTS, value: "$(POD_NAME).{{ $domain }}:7420"}
-            {{- if .Values.tls.secretName }}
+            {{- if $tlsSecret }}
             - {name: PAWL_TLS_CA, value: /etc/pawl/tls/ca.crt}
             {{- end }}
           ports:
@@ -140,13 +150,13 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/pawl}
             - {name: chart, mountPath: /etc/pawl/chart, readOnly: true}
-            {{- if .Values.tls.secretName }}
+            {{- if $tlsSecret }}
             - {name: tls, mountPath: /etc/pawl/tls, readOnly: true}
             {{- end }}
       volumes:
         - name: chart
           configMap: {name: {{ .Release.Name }}-chart}
-        {{- with .Values.tls.secretName }}
+        {{- with $tlsSecret }}
         - name: tls
           secret: {secretName: {{ quote . }}, defaultMode: 0440}
         {{- end }}
