@@ -26,6 +26,11 @@ std::expected<bool, Failure> check_for_restore(const Folder& folder, Provenance 
   if (provenance == Provenance::Original) return confirm == Confirm::Always;
   const bool is_only_member = known.addresses.size() == 1 && identity::has_begun(known.record);
   if (is_only_member && is_known_copy(provenance)) return refuse_restore(folder, provenance);
+  if (is_only_member && provenance == Provenance::Touched)
+    log.warn(
+        "the files of the data directory were changed from outside, as by chown: if it was instead moved or "
+        "restored from a copy that lacks writes, stop the node and run `pawld recover --stale` path={}",
+        folder.path());
   if (is_only_member) return false;
   // The first write to the journal resets the timestamps that may be the only evidence.
   if (const auto doubted = doubt_place(folder, provenance); !doubted) return std::unexpected(doubted.error());

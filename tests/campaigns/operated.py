@@ -35,8 +35,9 @@ class Operated(nodes.Cluster):
         self.kill()
 
     def run(self, command, endpoints=None):
-        return subprocess.run([self.pawl, "--endpoints", endpoints or self.endpoints, *command.split()], timeout=120,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        words = [self.pawl, *self.client_flags, "--endpoints", endpoints or self.endpoints, *command.split()]
+        return subprocess.run(words, timeout=120, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True)
 
     def expect(self, command, exit_code, text=""):
         result = self.run(command)

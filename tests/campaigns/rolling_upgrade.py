@@ -8,6 +8,8 @@ same feature level as --bin, there is nothing to finalize, and the stories about
 import argparse
 import concurrent.futures
 import functools
+import itertools
+import os
 import pathlib
 import re
 import shutil
@@ -97,9 +99,9 @@ def keys_of(name):
     return f"{{{name}}}last", f"{{{NAMES[0]}}}last-of-{name}"
 
 
-def start_with(node, version):
+def start_with(node, version, **options):
     node.command[0] = str(version.programs / "pawld")
-    node.start()
+    node.start(**options)
 
 
 def wait_for_compaction(cluster, counters):
@@ -149,6 +151,39 @@ def upgrade_and_roll_back(old, new, folder):
             for number in (1, count, count + 1):
                 cluster.expect(f"next-sequence {name} {name}-{number} --create", 0, f"{name} {number}\n")
         return f"{sum(counters.counts.values())} numbers, none lost or repeated"
+
+
+def upgrade_beyond_loopback(old, new, folder, is_secured):
+    """By the steps of CHANGELOG.md: an open cluster gets a variable, and a secured one needs nothing."""
+    environment = os.environ if is_secured else dict(os.environ, PAWLD_INSECURE="1")
+    with Operated(new.programs, folder, 3) as cluster:
+        if is_secured:
+            cluster.use_tls()
+        for node in cluster.nodes:
+            for at in (node.command.index(flag) + 1 for flag in ("--peer", "--grpc", "--resp")):
+                node.command[at] = "0.0.0.0:" + node.command[at].split(":")[1]
+            start_with(node, old)
+        if is_secured:
+            cluster.enable_access_control()
+        with Counters(cluster) as counters:
+            for version, node in itertools.product((new, old, new), cluster.nodes):
+                cluster.wait_until(f"health {node.id}")
+                terminate(node)
+                start_with(node, version, env=environment)
+                cluster.wait_until("health")
+                counters.advance(STEP)
+            cluster.expect("--timeout 60 upgrade finalize", 0)
+            counters.advance(STEP)
+        cluster.expect("auth status", 0, "enabled" if is_secured else "disabled")
+        return f"{sum(counters.counts.values())} numbers, none lost or repeated"
+
+
+def open_cluster_upgrades(old, new, folder):
+    return upgrade_beyond_loopback(old, new, folder, False)
+
+
+def secured_cluster_upgrades(old, new, folder):
+    return upgrade_beyond_loopback(old, new, folder, True)
 
 
 def old_version_is_refused(old, new, folder):
@@ -232,7 +267,7 @@ def main():
         old = version_of(arguments.old.resolve(), programs, home / "old")
         new = version_of(programs, programs, home / "new")
         require(old.level <= new.level, f"--old supports feature level {old.level}, and --bin only {new.level}")
-        stories = [five_keep_their_placement, upgrade_and_roll_back]
+        stories = [five_keep_their_placement, upgrade_and_roll_back, open_cluster_upgrades, secured_cluster_upgrades]
         if old.level < new.level:
             stories[:0] = old_version_is_refused, rollback_races_finalize
         else:

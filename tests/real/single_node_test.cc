@@ -216,14 +216,6 @@ TEST_F(SingleNode, MayBeToldThatIncrMakesNothing) {
   EXPECT_EQ(client.ask({"INCR", "a"}), ":2");
 }
 
-TEST_F(SingleNode, WarnsOfAPortBeyondLoopback) {
-  EXPECT_FALSE(node_->log().contains("without authentication")) << node_->log();
-  PawldProcess open(
-      {"--data", folder_ / "open", "--peer", "127.0.0.1:0", "--grpc", "off", "--resp", "0.0.0.0:0"},
-      folder_ / "log-open");
-  EXPECT_TRUE(open.log_comes_to_hold("without authentication flag=--resp address=0.0.0.0:0")) << open.log();
-}
-
 TEST_F(SingleNode, ReadsItsConfigurationAgainAtSighup) {
   node_->send_signal(SIGTERM);
   ASSERT_EQ(node_->wait(), 0);

@@ -104,6 +104,9 @@ class Cluster:
                    *self.flags, *(f"--{flag}={node.host}:{port}" for flag, port in listen.items())]
         if self.is_secure:
             command += ["--tls-ca", CA, "--tls-cert", "node.pem", "--tls-key", "node.pem"]
+        else:
+            # The previous release refuses the flag.
+            command[:0] = ["env", "PAWLD_INSECURE=1"]
         log(f"{node.host}$", *command)
         await self.ask(node.host, service={"command": command, "may_exit": may_exit})
 
@@ -124,7 +127,7 @@ class Cluster:
         try:
             async with asyncio.timeout(1):
                 reader, writer = await asyncio.open_connection(node.host, ETCD, ssl=context)
-                writer.write(b"GET /metrics HTTP/1.1\r\nHost: pawl\r\nConnection: close\r\n\r\n")
+                writer.write(b"GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
                 found = re.search(rf"(?m)^{name} (\d+)\n".encode(), await reader.read())
                 return found and int(found[1])
         except OSError:

@@ -53,6 +53,8 @@ class Operator:
             reached(node.storage)
         reached(f"groups: {groups}")
         await self.on_all(cluster.start)
+        # An earlier try may have succeeded, and the previous release does not wait for the command.
+        await cluster.until("init", accepts=lambda done: done.status == 0 or "exists already" in done.errors)
         await cluster.healthy()
         await self.set_up_logins()
 

@@ -47,7 +47,9 @@ class Network:
                 f"link set dev {link} up"])
             ip(["link set dev lo up", f"address add {address_of(node.id)}/24 dev wire", "link set dev wire up",
                 f"route add default via {router}"], there)
-            node.command[:0] = there
+            # These addresses are not on loopback.
+            node.command[:0] = [*there, "env", "PAWLD_INSECURE=1"]
+            node.command.append("--force-bootstrap")
 
     def cut(self, pairs):
         """From now on just these pairs of nodes hear nothing of each other, and are not told so."""

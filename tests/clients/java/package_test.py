@@ -25,6 +25,7 @@ title: "the Java guide's application on three pawld"
 server {
   hosts: ["n1", "n2", "n3"]
   command: "pawld --id $INDEX --members 1=n1:7421,2=n2:7421,3=n3:7421 --grpc 0.0.0.0:7420 --rest 0.0.0.0:7424"
+           " --insecure --force-bootstrap"
 }
 driver { command: "JAVA -cp CLASSES Billing n1:7424 n2:7424 n3:7424" count: 2 }
 check { command: "/usr/bin/python3 check.py" files: "check.py" }

@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(test restore_test recover_test released_store_test released_levels_test startup_test data_loss_test)
+foreach(test restore_test recover_test released_store_test released_levels_test startup_test data_loss_test closed_test)
   add_test(NAME ${test} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(${test} PROPERTIES LABELS "real" TIMEOUT 600)
 endforeach()

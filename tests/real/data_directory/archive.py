@@ -59,7 +59,8 @@ def pack(name, files, replies):
 def unpack(name, directory):
     """Returns [command, reply] pairs: what the release itself answered after a restart on these files."""
     with tarfile.open(FIXTURES / f"{name}.tar.xz") as tar:
-        for member in tar:
+        # With its marks, a directory would be refused as a copy.
+        for member in filter(lambda it: not it.name.endswith("/marks"), tar):
             path, data = directory / member.name, tar.extractfile(member).read()
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(data + blank_segment(int(path.stem))[len(data):] if path.suffix == ".segment" else data)

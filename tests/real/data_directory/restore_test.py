@@ -87,6 +87,10 @@ class Restore(support.Test):
             with self.subTest(restore=restore):
                 node = self.node_ahead_of_its_backup(is_live_backup=True, is_killed=True)
                 shell(node, restore)
+                # The others keep the modification times, and leave what chown leaves.
+                if restore.startswith("cp -r"):
+                    self.pawld(*node.command[1:], status=65)
+                    continue
                 node.start()
                 ask(node, "GET orders")
                 stop(node)

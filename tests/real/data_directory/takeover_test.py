@@ -4,6 +4,8 @@ import itertools
 import json
 import re
 import shutil
+import signal
+import time
 
 import support
 from backup_test import BackupTest
@@ -41,7 +43,7 @@ class Takeover(BackupTest):
         self.assertEqual(write(later[-1], "SEQ.NEXT invoices"), 2)
         return cluster, founders, later
 
-    def check_wiped_founders(self, founder_count, override, *flags):
+    def check_wiped_founders(self, founder_count, silence, *flags):
         cluster, founders, later = self.grown(founder_count, *flags)
         for node in founders:
             node.kill()
@@ -50,30 +52,27 @@ class Takeover(BackupTest):
             node.start()
         caller = re.compile(f"node ({later[0].id}|{later[1].id}) ")
         for node in founders:
-            if founder_count == 1:
-                self.assertEqual(node.process.wait(60), 65)
-                self.assertIn("stop its nodes", log_of(node))
-            else:
-                wait_for(lambda: "--force-bootstrap" in log_of(node), "the warning")
-                self.assertIn("not bootstrapping an empty cluster", self.pawl(node, "status"))
-                self.assertIn(ask_once(node, "SEQ.NEXT invoices CREATE"), support.TRANSIENT)
+            wait_for(lambda: "pawl init --force" in log_of(node), "the warning")
             self.assertRegex(log_of(node), caller)
+
+        # Neither the callers' silence nor a restart ends the doubt.
+        for node in later:
+            node.process.send_signal(signal.SIGSTOP) if silence == "pause" else node.kill()
+        for node in founders:
+            node.kill()
+            node.start()
+        self.assertIn("--force", self.pawl(founders[0], "init", status=1))
+        time.sleep(2)
+        for node in founders:
+            self.assertIn("not bootstrapping an empty cluster", self.pawl(node, "status"))
+            self.assertIn(ask_once(node, "SEQ.NEXT invoices CREATE"), support.TRANSIENT)
             self.assertNotIn("bootstrap complete", log_of(node))
 
-        if override == "stop the callers":
-            for node in later:
-                node.kill()
-        for node in founders:
-            if override == "force":
-                node.kill()
-                node.command.append("--force-bootstrap")
-            if not node.is_running():
-                node.start()
+        self.assertIn("created cluster", self.pawl(founders[-1], "init", "--force"))
         self.assertEqual(write(founders[0], "SEQ.NEXT invoices CREATE"), 1)
         if founder_count > 1:
             for node in later:
-                if not node.is_running():
-                    node.start()
+                node.process.send_signal(signal.SIGCONT) if node.is_running() else node.start()
             wait_for(lambda: "of another cluster" in log_of(founders[0]), "a call")
             self.assertEqual(write(founders[0], "SEQ.NEXT invoices"), 2)
         cluster.kill()
@@ -133,7 +132,18 @@ class Takeover(BackupTest):
             self.check_advised_command(advice, cluster, token)
         else:
             self.assertIn("has issued no fencing token", advice)
+            self.check_yielding_lasts(cluster)
         cluster.kill()
+
+    def check_yielding_lasts(self, cluster):
+        stray = cluster.nodes[0]
+        self.assertIn("still runs", self.pawl(stray, "init", "--force", status=1))
+        cluster.kill()
+        stray.start()
+        self.assertIn("--force", self.pawl(stray, "init", status=1))
+        self.assertEqual(ask_once(stray, "GET owner"), "-NOTLEADER")
+        self.assertIn("serves again", self.pawl(stray, "init", "--force"))
+        self.assertIsNone(ask(stray, "GET owner"))
 
     def check_advised_command(self, advice, cluster, token):
         cluster.kill()
@@ -151,7 +161,7 @@ class Takeover(BackupTest):
 
 class Quick(Takeover):
     def test_wiped_founders(self):
-        for row in (3, "force"), (1, "stop the callers"):
+        for row in (3, "pause"), (1, "kill"):
             with self.subTest(row):
                 self.check_wiped_founders(*row)
 
@@ -166,7 +176,7 @@ class Long(Takeover):
     SHAPES = ("--groups", "1"), ("--groups", "16")
 
     def test_wiped_founders(self):
-        rows = (3, "force"), (3, "stop the callers"), (2, "force"), (1, "stop the callers")
+        rows = (3, "pause"), (3, "kill"), (2, "pause"), (1, "kill")
         for row, flags in itertools.product(rows, self.SHAPES):
             with self.subTest(row=row, flags=flags):
                 self.check_wiped_founders(*row, *flags)

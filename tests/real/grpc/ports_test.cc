@@ -42,6 +42,7 @@ class Ports : public ::testing::Test {
     flags.insert(flags.end(),
                  {"--data", folder_ / name, "--peer", at(node.peer), "--http", at(node.http), "--grpc",
                   host + ":" + std::to_string(node.grpc), "--resp", host + ":" + std::to_string(node.resp)});
+    if (host != "127.0.0.1") flags.insert(flags.end(), {"--insecure", "--force-bootstrap"});
     node.process = std::make_unique<PawldProcess>(flags, folder_ / ("log-" + name));
     ASSERT_TRUE(node.process->log_comes_to_hold("listens for gRPC")) << node.process->log();
     node.channel = grpc::CreateChannel(at(node.grpc), grpc::InsecureChannelCredentials());

@@ -59,7 +59,7 @@ class Repeats(Examples):
         self.assert_one_hash(f"""
             title: "TLS" start_time: {int(time.time()) + 3600} span {{ faults_ms: 3000 }}
             server {{ hosts: "n1" files: "certs" ready {{ port: 7422 }}
-                      command: "pawld --resp 0.0.0.0:7422 --tls-ca certs/ca.crt"
+                      command: "pawld --resp 0.0.0.0:7422 --tls-ca certs/ca.crt --insecure --force-bootstrap"
                                " --tls-cert certs/node-1.crt --tls-key certs/node-1.key" }}
             driver {{ command: "while sleep 0.3; do redis-cli --tls --cacert certs/ca.crt -h n1 -p 7422 incr x; done"
                       files: "certs" }}
@@ -73,6 +73,7 @@ class Programs(Examples):
         self.write("""
             title: "drivers"
             server { hosts: "n1" command: "pawld --grpc 0.0.0.0:7420 --resp 0.0.0.0:7422 --etcd 0.0.0.0:2379"
+                                          " --insecure --force-bootstrap"
                      ready { command: "redis-cli -p 7422 incr y | grep -qx '[0-9]*'" } }
             driver { command: "node driver.js" files: "driver.js" }
             driver { command: "pawl --endpoints n1:7420 next-sequence s --create" }
