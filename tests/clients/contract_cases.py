@@ -7,11 +7,12 @@ CLI would follow leader hints past the proxies.
 import contextlib
 import json
 import os
+import subprocess
 import threading
 import time
 
 from case import Case
-from drivers import REST_LANGUAGES, TIMEOUT_MS, CallError, Client, nodes, wait_for
+from drivers import REST_LANGUAGES, TIMEOUT_MS, CallError, Client, Driver, nodes, wait_for
 from host_names import CERTIFIED, can_mount
 from proxy import Fault, Proxy
 from secured_cases import ChangingToken
@@ -31,7 +32,11 @@ CONTRACT = {
     "certificate_of_a_name": ("checked against the name", {}),
     "port_of_the_other_api": ("named at once", {}),
     "other_ports": ("named at once", {}),
-    "ignored_error_of_a_step": ("commits the rest", {"cpp": "commits nothing", "cli": "commits nothing"}),
+    "block_that_has_not_seen_its_loss": ("fails", {}),
+    "block_that_has_seen_its_loss": ("succeeds", {"go": "fails", "cli": "fails"}),
+    "login_in_the_clear": ("only to loopback, unless told", {}),
+    "ignored_error_of_a_write": ("commits nothing", {}),
+    "ignored_error_of_a_read": ("commits the rest", {"cpp": "commits nothing", "cli": "commits nothing"}),
     "time_to_live_of_zero": ("never expires", {"python": REFUSED, "cli": REFUSED}),
     # In these, an empty key is the same as none.
     "empty_watch_key": (REFUSED, {"cpp": "watches all keys", "go": "watches all keys"}),
@@ -42,6 +47,25 @@ CONTRACT = {
 SHORT_LEASE_MS, LEASE_MS = 3000, 12_000
 # Below the 20 s after which gRPC itself gives up on connecting to an address.
 FAILOVER_MS = 18_000
+# A namespace without any network, so that no address below can be reached.
+NO_NETWORK = ["unshare", "--map-root-user", "--net"]
+LOCAL, REMOTE, TOKEN = "127.0.0.1:7420", "192.0.2.1:7420", {"token": "secret"}
+# The endpoints, the options, the value of PAWL_INSECURE, and whether the client refuses.
+LOGINS = [
+    ([REMOTE], TOKEN, "", True),
+    ([REMOTE], {"user": "app", "password": "secret"}, "", True),
+    ([LOCAL, REMOTE], TOKEN, "", True),
+    (["[2001:db8::1]:7420"], TOKEN, "", True),
+    (["127.0.0.1.pawl.test:7420"], TOKEN, "", True),
+    ([LOCAL], {**TOKEN, "proxy": "http://192.0.2.1:3128"}, "", True),
+    ([REMOTE], {**TOKEN, "proxy": "http://127.0.0.1:3128"}, "", True),
+    ([LOCAL, "127.8.9.10:7420", "localhost:7420", "[::1]:7420"], TOKEN, "", False),
+    ([LOCAL], {**TOKEN, "proxy": "http://127.0.0.1:3128"}, "", False),
+    ([REMOTE], {}, "", False),
+    ([REMOTE], {**TOKEN, "ca": True}, "", False),
+    ([REMOTE], {**TOKEN, "insecure": True}, "", False),
+    ([REMOTE], TOKEN, "1", False),
+]
 
 
 class Contract(Case):
@@ -229,10 +253,68 @@ class Contract(Case):
         outcomes = [self.wrong_port(f"{nodes.LOOPBACK}:{port}") for port in ports]
         return next((it for it in outcomes if it != "named at once"), "named at once")
 
-    def ignored_error_of_a_step(self):
-        text, key = self.name + "text", self.name + "key"
+    def end_of_a_block(self, name, lease_ms, is_ready, breaks=True, **fields):
+        """Breaks the lock of a block, and lets the block end once `is_ready(call)`."""
+        until = self.servers.directory / name
+        self.addCleanup(until.touch)
+        block = self.client.start("scope", name=name, kind="block", lease_ms=lease_ms, until_file=str(until),
+                                  timeout_ms=None, **fields)
+        wait_for(lambda: block.events or block.done() and block.result(), "the block did not begin")
+        if breaks:
+            self.cluster.ask("unlock", name, "--token", block.events[0]["entered"]).check_returncode()
+        wait_for(lambda: is_ready(block), "the loss was not signalled")
+        until.touch()
+        if (error := block.exception(TIMEOUT_MS / 1000)) and self.driver.language != "cli":
+            self.assertIn(error.code, ("FENCED", "LOCK_LOST"), error)
+        return "fails" if error else "succeeds"
+
+    def block_that_has_not_seen_its_loss(self):
+        def is_logged(_):
+            name = self.name + "renewal"
+            return self.driver.language == "cli" or any(name in it["message"] for it in self.driver.log)
+
+        def outcome(suffix, lease_ms, is_ready=bool, breaks=True):
+            return self.end_of_a_block(self.name + suffix, lease_ms, is_ready, breaks, action="blind")
+
+        self.assertEqual(outcome("kept", 10 * LEASE_MS, breaks=False), "succeeds")
+        # Either a renewal finds the loss, or only the release.
+        outcomes = {outcome("renewal", SHORT_LEASE_MS, is_logged), outcome("release", 10 * LEASE_MS)}
+        return " or ".join(sorted(outcomes))
+
+    def block_that_has_seen_its_loss(self):
+        return self.end_of_a_block(self.name, SHORT_LEASE_MS, lambda block: {"stopping": True} in block.events)
+
+    def login_in_the_clear(self):
+        if subprocess.run([*NO_NETWORK, "true"], capture_output=True).returncode != 0:
+            self.skipTest("unshare cannot make a network namespace")
+        drivers = {it: Driver(self.driver.language, self.driver.programs, {"PAWL_INSECURE": it}, NO_NETWORK)
+                   for it in ("", "1")}
+        for driver in drivers.values():
+            self.addCleanup(driver.close)
+
+        def refuses(endpoints, options, variable):
+            if "ca" in options:
+                options = {**options, "ca": self.servers.secured.files["ca"]}
+            with self.assertRaises(CallError) as caught:
+                Client(drivers[variable], endpoints, **options)("increment", key=self.name, delta="1", timeout_ms=200)
+            return "in the clear" in str(caught.exception)
+
+        rows = [it for it in LOGINS if "proxy" not in it[1] or self.driver.language not in ("cli", "dotnet-grpc")]
+        return [row for *row, expected in rows if refuses(*row) != expected] or "only to loopback, unless told"
+
+    def ignored_error_of_a_write(self):
+        text = self.name + "text"
         self.client("set", key=text, value="no number")
-        error = self.client.start("ignore_error", key=key, text=text).exception()
+        return " or ".join(sorted({self.ignored_error(text, batch=it) for it in (False, True)}))
+
+    def ignored_error_of_a_read(self):
+        return self.ignored_error("k" * 5000, action="read")
+
+    def ignored_error(self, text, **fields):
+        key = self.name + "key"
+        error = self.client.start("ignore_error", key=key, text=text, **fields).exception()
+        if error:
+            self.assertEqual(error.certainty, "DID_NOT_HAPPEN", error)
         is_stored = self.cluster.ask("get", key).returncode == 0
         self.assertEqual(is_stored, error is None, error)
         return "commits the rest" if is_stored else "commits nothing"

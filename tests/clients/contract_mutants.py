@@ -30,8 +30,11 @@ MUTANTS = {
     "certificate_of_a_name": ("python/pawl/_connection.py", "if node.target != node.endpoint:", "if False:"),
     "port_of_the_other_api": ("go/other_port.go", r"\x04", "something else"),
     "other_ports": ("go/other_port.go", "only GET and HEAD", "something else"),
-    "ignored_error_of_a_step": (
-        "go/interactive.go", "if errors.Is(err, ErrConflict) {\n\t\tt.err", "if err != nil {\n\t\tt.err"),
+    "block_that_has_not_seen_its_loss": ("python/pawl/_lock.py", "has_failed or has_lasted or", "True or"),
+    "block_that_has_seen_its_loss": ("python/pawl/_lock.py", " or self.is_loss_seen", ""),
+    "login_in_the_clear": ("go/config.go", "hosts = append(hosts, proxy.Hostname())", "_ = proxy"),
+    "ignored_error_of_a_write": ("go/interactive.go", "t.failedWrite = err", "_ = err"),
+    "ignored_error_of_a_read": ("python/pawl/_transaction.py", "if writes and self", "if self"),
     "time_to_live_of_zero": ("python/pawl/_operation.py", "0 < seconds", "0 <= seconds"),
     "empty_watch_key": ("python/pawl/_watch.py", "if key is not None and not key:", "if False:"),
     "empty_idempotency_key": ("go/idempotency.go", 'if w.key == "" {', 'if len(options) == 0 {'),

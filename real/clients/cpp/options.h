@@ -56,6 +56,8 @@ struct ClientOptions {
   std::function<void(const ConnectionState&)> on_connection_state{};
   /// Called on any thread, and must not throw. By default, warnings go to standard error.
   std::function<void(ClientLogLevel, const std::string& message)> log{};
+  /// Lets a password or token travel without TLS to other hosts than loopback. So does PAWL_INSECURE=1.
+  bool insecure = false;
 };
 
 struct CallOptions {

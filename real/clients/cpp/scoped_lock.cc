@@ -2,7 +2,10 @@
 
 #include <unistd.h>
 
+#include <atomic>
+#include <exception>
 #include <tuple>
+#include <utility>
 
 #include "real/clients/cpp/client.h"
 #include "real/clients/cpp/internal/lock_keeper.h"
@@ -13,21 +16,46 @@ struct ScopedLock::Holding : client::LockKeeper {
   using LockKeeper::LockKeeper;
 
   pid_t process = ::getpid();
+  /// The application has learned that the lock is no longer held, or has released it.
+  std::atomic<bool> is_end_known = false;
 };
 
 ScopedLock::ScopedLock(std::unique_ptr<Holding> holding) : holding_(std::move(holding)) {}
 ScopedLock::ScopedLock(ScopedLock&&) noexcept = default;
-ScopedLock& ScopedLock::operator=(ScopedLock&&) noexcept = default;
 
-ScopedLock::~ScopedLock() {
+ScopedLock& ScopedLock::operator=(ScopedLock&& other) noexcept(false) {
+  const ScopedLock previous(std::exchange(holding_, std::move(other.holding_)));
+  return *this;
+}
+
+// NOLINTNEXTLINE(bugprone-exception-escape): the end of a scope has no other way to report an error.
+ScopedLock::~ScopedLock() noexcept(false) {
   // A forked child has no renewal thread to join, and the lock is its parent's.
   if (holding_ && holding_->process != ::getpid()) std::ignore = holding_.release();
+  if (!holding_) return;
+  const bool was_held = holding_->is_held();
+  holding_->leave();
+  if (holding_->is_end_known || std::uncaught_exceptions() > 0) return;
+  if (was_held && !holding_->lost().stop_requested()) return;
+  throw std::bad_expected_access<ClientError>(
+      {.code = ErrorCode::Fenced,
+       .message = "the lock " + holding_->grant().lock.name + " was lost before the end of its scope"});
 }
 
 std::uint64_t ScopedLock::token() const { return holding_->grant().lock.token; }
 machine::Guard ScopedLock::guard() const { return {holding_->grant().lock.name, token()}; }
-std::stop_token ScopedLock::lost() const { return holding_->lost(); }
-bool ScopedLock::is_held() const { return holding_ && holding_->is_held(); }
+
+std::stop_token ScopedLock::lost() const {
+  if (holding_->lost().stop_requested()) holding_->is_end_known = true;
+  return holding_->lost();
+}
+
+bool ScopedLock::is_held() const {
+  if (!holding_) return false;
+  const bool is_held = holding_->is_held();
+  if (!is_held) holding_->is_end_known = true;
+  return is_held;
+}
 
 ClientResult<void> ScopedLock::proclaim(std::string owner, const CallOptions& options) const {
   const client::LockGrant& grant = holding_->grant();
@@ -44,6 +72,7 @@ ClientResult<void> ScopedLock::proclaim(std::string owner, const CallOptions& op
 }
 
 ClientResult<void> ScopedLock::release(const CallOptions& options) {
+  holding_->is_end_known = true;
   return holding_->release(holding_->transport().policy(options));
 }
 

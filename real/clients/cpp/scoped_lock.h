@@ -28,10 +28,15 @@ struct LockOptions {
 class ScopedLock {
  public:
   ScopedLock(ScopedLock&&) noexcept;
-  ScopedLock& operator=(ScopedLock&&) noexcept;
+  /// Ends the previous lock as the destructor does.
+  ScopedLock& operator=(ScopedLock&& other) noexcept(false);
   /// Waits up to two seconds for the release, which then continues in the background while the client exists.
   /// In a forked child it does nothing.
-  ~ScopedLock();
+  ///
+  /// If the lock was lost, this throws std::bad_expected_access<ClientError> with Fenced, as value() would.
+  /// It does not if another exception is in flight, after release(), or if is_held() or lost() was called
+  /// after the loss. So call release() on a lock whose owner must not throw, such as a smart pointer.
+  ~ScopedLock() noexcept(false);
 
   /// The fencing token, which is larger than that of every earlier holder.
   std::uint64_t token() const;

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography;
@@ -31,6 +32,22 @@ internal sealed record Credentials(AuthenticationHeaderValue? Login, Credentials
         return OrPrevious(next, () => ReadPem(options) is var files && files != Files
             ? next with { Files = files, Tls = MakeTls(options, files) }
             : next);
+    }
+
+    /// <summary>Refuses an endpoint to which the login would travel in the clear.</summary>
+    public void CheckDestination(PawlClientOptions options, Uri endpoint)
+    {
+        if (Login is null || endpoint.Scheme == "https" || options.Insecure
+            || Environment.GetEnvironmentVariable("PAWL_INSECURE") == "1") return;
+        var proxy = options.Proxy is { } given && !given.IsBypassed(endpoint) ? given.GetProxy(endpoint) : null;
+        foreach (var host in new[] { endpoint.Host, (proxy ?? endpoint).Host })
+        {
+            // Other names are not looked up, because their addresses can change.
+            if (host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address)))
+                continue;
+            throw new ArgumentException($"The password or token would go to {host} in the clear: use TLS, or on a "
+                + "trusted network set Insecure (or PAWL_INSECURE=1).");
+        }
     }
 
     private static Credentials OrPrevious(Credentials previous, Func<Credentials> read)

@@ -21,6 +21,7 @@ internal sealed class LockKeeper
     private readonly Task holding;
     private volatile Deadline lease;
     private int lossReports;
+    private volatile bool wasLost;
 
     public LockKeeper(PawlClient client, LockClaim claim, Deadline lease, LockKeeper? session)
     {
@@ -34,6 +35,9 @@ internal sealed class LockKeeper
 
     public CancellationToken Lost => lost.Token;
 
+    /// <summary>After the release: the work was not protected to its end.</summary>
+    public bool WasLost => wasLost;
+
     /// <summary>Holds back the session's release until this lock's. Returns false if the lock has ended.</summary>
     public bool BeginWork()
     {
@@ -44,6 +48,7 @@ internal sealed class LockKeeper
     public async Task Release()
     {
         if (!released.TrySetResult()) return;
+        if (lease.HasPassed || session is { lease.HasPassed: true }) wasLost = true;
         session?.dependents.TryRemove(this, out _);
         LoseDependents();
         await holding.ConfigureAwait(false);
@@ -85,6 +90,8 @@ internal sealed class LockKeeper
 
     private void ReportLoss()
     {
+        // Disposing the client only tells the work to stop. The lock lasts until its lease ends.
+        if (!client.Closed.IsCancellationRequested) wasLost = true;
         LoseDependents();
         // Not awaited, because the application's callbacks may block or dispose this lock.
         _ = lost.CancelAsync();

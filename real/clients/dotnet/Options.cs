@@ -34,6 +34,11 @@ public sealed class PawlClientOptions
     /// <summary>A file with the password of <see cref="User"/>.</summary>
     public string? PasswordFile { get; init; }
 
+    /// <summary>
+    /// Lets a password or token travel without TLS to other hosts than loopback. So does PAWL_INSECURE=1.
+    /// </summary>
+    public bool Insecure { get; init; }
+
     /// <summary>A PEM file with a client certificate, instead of <see cref="Certificate"/>.</summary>
     public string? CertificateFile { get; init; }
 

@@ -18,7 +18,7 @@ public sealed partial class PawlClient
             var held = await Campaign(name, expiry, options, cancellationToken).ConfigureAwait(false);
             if (!held.BeginWork())
             {
-                await held.DisposeAsync().ConfigureAwait(false);
+                await held.Release().ConfigureAwait(false);
                 continue;
             }
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(held.Lost, cancellationToken);
@@ -26,7 +26,7 @@ public sealed partial class PawlClient
             var outcome = Work();
             await outcome.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var wasHeld = held.IsHeld;
-            await held.DisposeAsync().ConfigureAwait(false);
+            await held.Release().ConfigureAwait(false);
             if (!wasHeld || held.Lost.IsCancellationRequested) continue;
             await outcome.ConfigureAwait(false);
             return;

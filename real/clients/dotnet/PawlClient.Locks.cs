@@ -17,7 +17,7 @@ public sealed partial class PawlClient
         ArgumentOutOfRangeException.ThrowIfLessThan(retry, TimeSpan.Zero);
         if (wait != Timeout.InfiniteTimeSpan) ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         // The cluster may still have a session that has ended here, while the work under it stops.
-        if (options.Session is { IsAcquired: true, IsHeld: false } ended && !Closed.IsCancellationRequested)
+        if (options.Session is { IsAcquired: true, Holds: false } ended && !Closed.IsCancellationRequested)
             throw new PawlException(PawlErrorCode.Fenced, PawlCertainty.DidNotHappen,
                 $"the session {ended.Name} has ended");
         var waiting = new Deadline(wait);

@@ -8,6 +8,8 @@ public sealed class PawlLock : IAsyncDisposable
     private readonly LockClaim claim;
     private readonly LockKeeper? keeper;
     private readonly PawlLock? session;
+    /// <summary>The application has learned that the lock is no longer held, or has disposed it.</summary>
+    private volatile bool isEndKnown;
 
     internal PawlLock(PawlClient client, LockClaim claim, Deadline? lease, PawlLock? session)
     {
@@ -25,7 +27,15 @@ public sealed class PawlLock : IAsyncDisposable
     public bool IsAcquired => keeper is not null;
 
     /// <summary>The lease still runs. This reads the clock, so it does not depend on the thread pool.</summary>
-    public bool IsHeld => keeper is { IsHeld: true };
+    public bool IsHeld
+    {
+        get
+        {
+            if (Holds) return true;
+            isEndKnown = true;
+            return false;
+        }
+    }
 
     /// <summary>Larger than the token of every earlier grant. Throws if the lock was not acquired.</summary>
     public ulong FencingToken =>
@@ -38,7 +48,18 @@ public sealed class PawlLock : IAsyncDisposable
     /// Canceled when the lock was broken, when only a tenth of the lease is left, when the session or the client
     /// ends, or when this object is collected. Disposing the lock cancels it only if the lock had ended before.
     /// </summary>
-    public CancellationToken Lost => keeper?.Lost ?? new(canceled: true);
+    public CancellationToken Lost
+    {
+        get
+        {
+            var lost = keeper?.Lost ?? new(canceled: true);
+            if (lost.IsCancellationRequested) isEndKnown = true;
+            return lost;
+        }
+    }
+
+    /// <summary>For the library, whose questions tell the application nothing.</summary>
+    internal bool Holds => keeper is { IsHeld: true };
 
     /// <summary>Changes the owner that observers see. Throws Fenced if the lock has ended.</summary>
     public async Task Proclaim(string owner,
@@ -50,13 +71,27 @@ public sealed class PawlLock : IAsyncDisposable
     }
 
     /// <summary>
-    /// Releases the lock. It does not throw: a lock that cannot be released expires. A session first signals the loss
-    /// of the locks under it, and waits up to two seconds for the work that Lead runs under them. If that goes on, the
-    /// session is released after it, in the background.
+    /// Releases the lock. One that cannot be released expires. A session first signals the loss of the locks under it,
+    /// and waits up to two seconds for the work that Lead runs under them. If that goes on, the session is released
+    /// after it, in the background.
     /// </summary>
+    /// <exception cref="PawlException">
+    /// Fenced, if the lock was lost and the application has read neither IsHeld nor Lost since then.
+    /// </exception>
     public async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
+        var wasKnown = isEndKnown;
+        isEndKnown = true;
+        await Release().ConfigureAwait(false);
+        if (!wasKnown && keeper is { WasLost: true })
+            throw new PawlException(PawlErrorCode.Fenced, PawlCertainty.DidNotHappen,
+                $"the lock {Name} was lost before the end of its block");
+    }
+
+    /// <summary>Never throws.</summary>
+    internal async Task Release()
+    {
         if (keeper is not null) await keeper.Release().ConfigureAwait(false);
         GC.KeepAlive(session);
     }

@@ -1,6 +1,9 @@
 namespace Pawl.Client;
 
-/// <summary>One run of an interactive transaction. Reads see a snapshot and the transaction's own writes.</summary>
+/// <summary>
+/// One run of an interactive transaction. Reads see a snapshot and the transaction's own writes. It cannot commit once
+/// a write has failed.
+/// </summary>
 public sealed class PawlTransaction
 {
     private readonly PawlClient client;
@@ -9,6 +12,8 @@ public sealed class PawlTransaction
     private readonly WriteBuffer buffer = new();
     private Task latest = Task.CompletedTask;
     private PawlException? conflict;
+    /// <summary>The function can catch it, and the commit would then lack that write.</summary>
+    private Exception? failedWrite;
     private bool hasEnded;
 
     internal PawlTransaction(PawlClient client, Deadline deadline, CancellationToken cancel) =>
@@ -47,6 +52,10 @@ public sealed class PawlTransaction
     internal Task Commit(PawlCallOptions options) => InTurn(async () =>
     {
         hasEnded = true;
+        if (failedWrite is not null)
+            throw new PawlException((failedWrite as PawlException)?.Code ?? PawlErrorCode.InvalidArgument,
+                PawlCertainty.DidNotHappen, $"nothing was committed, because a write failed: {failedWrite.Message}",
+                failedWrite);
         if (buffer.Steps.Count > 0) await Send().ConfigureAwait(false);
         return await Call("Commit", new { transaction = Token }, options).ConfigureAwait(false);
     });
@@ -61,8 +70,21 @@ public sealed class PawlTransaction
     private Task<StepsReply> Call(string verb, object message, PawlCallOptions options = default) =>
         client.Call<StepsReply>(RouteOf(verb), message, options with { Timeout = deadline.Left }, cancel);
 
-    /// <summary>Also sends the buffer. A failure keeps it, so that no commit can omit a write.</summary>
     private async Task<PawlResults> Send(params PawlOperation[] operations)
+    {
+        try
+        {
+            return await Flush(operations).ConfigureAwait(false);
+        }
+        catch (Exception error) when (operations.Any(operation => operation.Route.Writes))
+        {
+            failedWrite ??= error;
+            throw;
+        }
+    }
+
+    /// <summary>Also sends the buffer. A failure keeps it, so that no commit can omit a write.</summary>
+    private async Task<PawlResults> Flush(PawlOperation[] operations)
     {
         var steps = buffer.Steps.Concat(operations).Select(step => step.ToStep());
         var reply = await Call("Execute", new { transaction = Token, steps }).ConfigureAwait(false);

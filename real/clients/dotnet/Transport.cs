@@ -34,6 +34,7 @@ internal sealed class Transport : IDisposable
         current = nodes[0];
         firstLookup = new(() => Task.WhenAny(LookUp(), Task.Delay(FirstLookupWait)));
         credentials = Credentials.Read(options);
+        foreach (var url in urls) credentials.CheckDestination(options, new(url));
         Protocol = options.UseGrpc ? new GrpcProtocol() : new RestProtocol();
     }
 

@@ -4,7 +4,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net/netip"
 	"net/url"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -30,6 +32,8 @@ type Config struct {
 	User, Password, PasswordFile string
 	// Token, or the content of TokenFile, logs in without a user name.
 	Token, TokenFile string
+	// Insecure lets a password or token travel without TLS to other hosts than loopback. So does PAWL_INSECURE=1.
+	Insecure bool
 
 	// Proxy is the URL of an HTTP proxy. Environment variables such as http_proxy are ignored.
 	Proxy string
@@ -91,9 +95,32 @@ func (c *Config) baseURLs() ([]string, error) {
 		if scheme == "https" && parsed.Scheme != scheme {
 			return nil, fmt.Errorf("TLS is configured, but the endpoint %s does not use https", endpoint)
 		}
+		if err := c.checkDestination(parsed); err != nil {
+			return nil, err
+		}
 		urls[i] = strings.TrimRight(parsed.String(), "/")
 	}
 	return urls, nil
+}
+
+// checkDestination refuses an endpoint to which the login would travel in the clear.
+func (c *Config) checkDestination(endpoint *url.URL) error {
+	hasLogin := c.Password+c.PasswordFile+c.Token+c.TokenFile != ""
+	if !hasLogin || endpoint.Scheme == "https" || c.Insecure || os.Getenv("PAWL_INSECURE") == "1" {
+		return nil
+	}
+	hosts := []string{endpoint.Hostname()}
+	if proxy, ok := parseURL(c.Proxy); ok {
+		hosts = append(hosts, proxy.Hostname())
+	}
+	for _, host := range hosts {
+		// Other names are not looked up, because their addresses can change.
+		if address, _ := netip.ParseAddr(host); host != "localhost" && !address.IsLoopback() {
+			return fmt.Errorf("the password or token would go to %s in the clear: use TLS, or on a trusted network "+
+				"set Insecure (or PAWL_INSECURE=1)", host)
+		}
+	}
+	return nil
 }
 
 func parseURL(text string) (*url.URL, bool) {

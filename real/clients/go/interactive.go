@@ -3,7 +3,9 @@ package pawl
 import (
 	"context"
 	"errors"
+	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 	"time"
 )
@@ -16,7 +18,7 @@ const (
 )
 
 // Tx is one run of an interactive transaction. Reads see one snapshot and the transaction's own writes. Concurrent
-// calls take turns.
+// calls take turns. Once a write has failed, the commit fails with that error.
 //
 // A Set with only Space, Key, Value, TTL and Session is sent with the next request. Its result has only Applied, and
 // if it is invalid, all later requests and the commit fail.
@@ -29,6 +31,7 @@ type Tx struct {
 	buffer      []Step
 	bufferBytes int
 	err         error // A conflict, or the end of the run.
+	failedWrite error
 }
 
 // RunTx calls body and commits its writes. After a conflict it calls body again, so body must have no other effects.
@@ -89,6 +92,9 @@ func (c *Client) releasePins(token string) {
 func (t *Tx) commit(ctx context.Context, w *write) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.failedWrite != nil {
+		return fmt.Errorf("nothing was committed, because a write failed: %w", t.failedWrite)
+	}
 	if _, err := flush[struct{}](ctx, t); err != nil {
 		return err
 	}
@@ -104,22 +110,37 @@ func (t *Tx) commit(ctx context.Context, w *write) error {
 func (t *Tx) ExecuteBatch(ctx context.Context, steps ...Step) ([]StepResult, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return flush[StepResult](ctx, t, steps...)
+	results, err := flush[StepResult](ctx, t, steps...)
+	return results, t.noteFailure(err, steps...)
+}
+
+// noteFailure returns err. The body can ignore it, and the commit would then lack the writes among the steps.
+func (t *Tx) noteFailure(err error, steps ...Step) error {
+	for _, step := range steps {
+		if err == nil || t.failedWrite != nil || step == nil {
+			continue
+		}
+		if _, route := step.names(); !strings.HasPrefix(route, "GET ") {
+			t.failedWrite = err
+		}
+	}
+	return err
 }
 
 func (t *Tx) execute(ctx context.Context, step Step, options []WriteOption, reply any) error {
-	if len(options) > 0 {
-		return newError(ErrInvalidArgument, "a step takes no guard or idempotency key; pass them to RunTx")
-	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if len(options) > 0 {
+		err := newError(ErrInvalidArgument, "a step takes no guard or idempotency key; pass them to RunTx")
+		return t.noteFailure(err, step)
+	}
 	if set, ok := step.(SetOp); ok && t.err == nil && t.tryBuffer(set) {
 		*reply.(*WriteResult) = WriteResult{Applied: true}
 		return nil
 	}
 	results, err := flush[wireMessage](ctx, t, step)
 	if err != nil {
-		return err
+		return t.noteFailure(err, step)
 	}
 	return decodeOnlyResult(results, reply)
 }

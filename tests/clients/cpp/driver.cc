@@ -57,6 +57,12 @@ struct ReportedLock {
   ReportedLock(ScopedLock acquired, std::int64_t id)
       : lock(std::move(acquired)),
         on_loss(lock.lost(), [id] { emit({{"id", id}, {"event", {{"lost", true}}}}); }) {}
+  /// A shared pointer owns it, so no exception may leave. `unlock` reports the loss.
+  ~ReportedLock() noexcept try {
+    const ScopedLock ending = std::move(lock);
+  } catch (const std::bad_expected_access<ClientError>&) {
+    return;
+  }
   ScopedLock lock;
   std::stop_callback<std::function<void()>> on_loss;
 };
@@ -104,6 +110,7 @@ ClientOptions client_options(const Json& in) {
   options.token_file = in.value("token_file", "");
   options.ordered_endpoints = in.value("ordered", true);
   options.proxy = in.value("proxy", "");
+  options.insecure = in.value("insecure", false);
   options.on_connection_state = [id = in.at("id").get<std::int64_t>()](const ConnectionState& state) {
     emit({{"id", id}, {"event", {{"connected", state.connected}, {"endpoint", state.endpoint}}}});
   };
@@ -317,15 +324,18 @@ class Handler {
 
   Json scope() {
     options_.guard = guard_in("under");
-    std::optional lock = client_.lock(name_, {Millis(in_.value("lease_ms", 0))}, options_).value();
+    ScopedLock lock = client_.lock(name_, {Millis(in_.value("lease_ms", 0))}, options_).value();
     const std::int64_t id = in_.at("id");
-    emit({{"id", id}, {"event", {{"entered", to_string(lock->token())}}}});
+    emit({{"id", id}, {"event", {{"entered", to_string(lock.token())}}}});
     if (in_.value("action", "") == "fork" && ::fork() == 0) {
-      lock.reset();
+      {
+        const ScopedLock inherited = std::move(lock);
+      }
       std::_Exit(0);
     }
-    const std::stop_callback on_loss(lock->lost(),
-                                     [id] { emit({{"id", id}, {"event", {{"stopping", true}}}}); });
+    const std::stop_callback on_loss(lock.lost(), [&] {
+      if (in_.value("action", "") != "blind") emit({{"id", id}, {"event", {{"stopping", !lock.is_held()}}}});
+    });
     while (!std::filesystem::exists(in_.value("until_file", ""))) std::this_thread::sleep_for(Millis(20));
     return Json::object();
   }
@@ -333,7 +343,13 @@ class Handler {
   Json ignore_error() {
     const auto body = [&](const ClientOperations& tx) -> ClientResult<void> {
       tx.set(key_, "1").value();
-      (void)tx.increment(in_.at("text"), 1);
+      const std::string text = in_.at("text");
+      if (in_.value("action", "") == "read")
+        (void)tx.get(text);
+      else if (in_.value("batch", false))
+        (void)tx.batch({store::operation({store::IncrementKeyRequest{.key = text, .delta = "1"}})});
+      else
+        (void)tx.increment(text, 1);
       return {};
     };
     client_.transact(body, options_).value();

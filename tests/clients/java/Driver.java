@@ -23,6 +23,7 @@ import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import pawl.client.Allocator;
+import pawl.client.ErrorCode;
 import pawl.client.LockOptions;
 import pawl.client.Mirror;
 import pawl.client.PawlClient;
@@ -34,6 +35,7 @@ import pawl.client.api.Bytes;
 import pawl.client.api.CreateRequest;
 import pawl.client.api.GetKeyReply;
 import pawl.client.api.GetKeyRequest;
+import pawl.client.api.IncrementKeyRequest;
 import pawl.client.api.KeyCompare;
 import pawl.client.api.KeyValue;
 import pawl.client.api.Request;
@@ -215,7 +217,13 @@ public final class Driver {
             case "script" -> script();
             case "lock" -> lock();
             case "unlock" -> {
-                LOCKS.get(text("handle")).close();
+                try {
+                    LOCKS.get(text("handle")).close();
+                } catch (PawlException error) {
+                    if (error.code() != ErrorCode.FENCED) {
+                        throw error;
+                    }
+                }
                 yield object("lost", LOCKS.get(text("handle")).wasLost());
             }
             default -> throw new UnsupportedOperationException(text("op"));
@@ -226,7 +234,7 @@ public final class Driver {
         var endpoints = new ArrayList<String>();
         request.path("endpoints").forEach(it -> endpoints.add(it.asText()));
         var builder = PawlClient.builder().endpoints(endpoints).orderedEndpoints(request.path("ordered").asBoolean())
-            .timeout(Duration.ofMinutes(2))
+            .timeout(Duration.ofMinutes(2)).insecure(request.path("insecure").asBoolean())
             .connectionStateListener(it -> event("connected", it.isConnected(), "endpoint", it.endpoint()));
         given("attempt_timeout_ms", it -> builder.attemptTimeout(time("attempt_timeout_ms")));
         given("ca", it -> builder.caFile(Path.of(it)));
@@ -304,7 +312,10 @@ public final class Driver {
     private Object ignoreError(Transaction tx) {
         tx.set(text("key"), "1");
         try {
-            return tx.increment(text("text"));
+            if (request.path("batch").asBoolean()) {
+                return tx.executeBatch(List.of(new IncrementKeyRequest().setKey(text("text")).setDelta("1")));
+            }
+            return text("action").equals("read") ? tx.get(text("text")) : tx.increment(text("text"));
         } catch (PawlException ignored) {
             return null;
         }
@@ -362,7 +373,8 @@ public final class Driver {
             client.close();
         }
         for (boolean isTold = false; !Files.exists(Path.of(text("until_file"))); LockSupport.parkNanos(20_000_000)) {
-            boolean mustStop = text("kind").equals("lead") ? Thread.interrupted() : !lock.isHeld();
+            boolean mustStop = text("kind").equals("lead") ? Thread.interrupted()
+                : !text("action").equals("blind") && !lock.isHeld();
             if (mustStop && !isTold) {
                 isTold = true;
                 event("stopping", true);

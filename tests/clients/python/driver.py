@@ -59,6 +59,7 @@ def text(value):
 def connect(request):
     options = {it: request.get(it) for it in ("user", "password", "password_file", "token", "token_file", "proxy")}
     options["timeout"] = 120
+    options["insecure"] = request.get("insecure", False)
     options["ordered_endpoints"] = request["ordered"]
     options["on_state_change"] = lambda it: send(request, event={"connected": it.connected, "endpoint": it.endpoint})
     if "attempt_timeout_ms" in request:
@@ -130,15 +131,17 @@ async def allocate(client, request, keep=None):
 
 
 async def ignore_error(client, request):
+    step = ops.get(request["text"]) if request.get("action") == "read" else ops.increment(request["text"])
+
     def blocking(transaction):
         transaction.set(request["key"], "1")
         with contextlib.suppress(pawl.PawlError):
-            transaction.increment(request["text"])
+            transaction.execute_batch([step]) if request.get("batch") else transaction.execute(step)
 
     async def awaitable(transaction):
         await transaction.set(request["key"], "1")
         with contextlib.suppress(pawl.PawlError):
-            await transaction.increment(request["text"])
+            await (transaction.execute_batch([step]) if request.get("batch") else transaction.execute(step))
 
     await call(client.transaction, awaitable if ASYNC else blocking)
 
@@ -190,7 +193,7 @@ async def scope(client, request):
         begin(lock)
         if action == "close":
             client.close()
-        while goes_on(lock.lost.is_set()):
+        while goes_on(action != "blind" and lock.lost.is_set()):
             time.sleep(0.02)
 
     async def awaitable(lock):
@@ -199,7 +202,7 @@ async def scope(client, request):
         if action == "close":
             with contextlib.suppress(asyncio.CancelledError):
                 await client.close()
-        while goes_on(is_cancelled or lock.lost.is_set()):
+        while goes_on(is_cancelled or action != "blind" and lock.lost.is_set()):
             try:
                 await asyncio.sleep(0.02)
             except asyncio.CancelledError:

@@ -12,7 +12,7 @@ type Request =
   & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms" | "ttl_ms", number>>
   & Partial<Record<"ca" | "cert" | "cert_key" | "user" | "token" | "idempotency_key" | "guard" | "session", string>>
   & Partial<Record<"initial" | "increment" | "max" | "password_file" | "token_file" | "proxy" | "owner", string>>
-  & Partial<Record<"in_memory" | "ephemeral", boolean> & Record<"space" | "delta" | "until", string>>
+  & Partial<Record<"in_memory" | "ephemeral" | "insecure", boolean> & Record<"space" | "delta" | "until", string>>
   & Partial<Record<"ordered" | "batch", boolean> & Record<"kind" | "action" | "under" | "until_file", string>>
   & { steps: { key: string; value?: string }[] };
 
@@ -47,6 +47,7 @@ function connect(request: Request): PawlClient {
     timeoutMs: 120_000,
     attemptTimeoutMs: request.attempt_timeout_ms,
     proxy: request.proxy,
+    insecure: request.insecure,
     logger: { info: log("info"), warn: log("warning") },
     onStateChange: ({ connected, endpoint }) => write({ id, event: { connected, endpoint } }),
     ...(ca && { tls: { caFile: ca, certFile: cert, keyFile: cert_key } }),
@@ -159,7 +160,9 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
     return { token: lock.token };
   },
   async unlock(_, { handle }) {
-    await named(locks, handle)[Symbol.asyncDispose]();
+    await named(locks, handle)[Symbol.asyncDispose]().catch((error: unknown) => {
+      if (!hasCode(error, "FENCED")) throw error;
+    });
     return { lost: named(locks, handle).lost };
   },
   lead: (pawl, { id, name, lease_ms: leaseMs, until }, options) => pawl.locks.lead(name, async (signal, { token }) => {
@@ -173,7 +176,8 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
   async scope(pawl, { id, name, kind, action, under, until_file: untilFile = "", lease_ms: leaseMs }, options) {
     const work = async (signal: AbortSignal, { token }: Lock) => {
       write({ id, event: { entered: token } });
-      signal.addEventListener("abort", () => write({ id, event: { stopping: true } }));
+      const report = () => write({ id, event: { stopping: signal.aborted } });
+      if (action !== "blind") signal.addEventListener("abort", report);
       if (action === "close") await pawl.close();
       while (!existsSync(untilFile)) await sleep(20);
     };
@@ -191,7 +195,10 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
   },
   ignore_error: (pawl, request, options) => pawl.transaction(async (tx) => {
     await tx.set(request.key, "1");
-    await tx.increment(request.text).catch(() => undefined);
+    const key = request.text;
+    const batch = () => tx.execute({ increment: { key, delta: "1" } });
+    const step = request.action === "read" ? tx.get(key) : request.batch ? batch() : tx.increment(key);
+    await step.catch(() => undefined);
   }, options),
   proclaim: (_, { handle, owner }, options) => named(locks, handle).proclaim(owner ?? "", options),
   async observe(pawl, { id, name }, options) {

@@ -2,8 +2,11 @@
 
 #include <absl/strings/escaping.h>
 
+#include <cstdlib>
 #include <fstream>
+#include <string_view>
 
+#include "core/base/address.h"
 #include "real/clients/cpp/internal/errors.h"
 
 namespace pawl::client {
@@ -36,7 +39,25 @@ ClientResult<std::string> read_secret(const std::string& given, const std::strin
   return text;
 }
 
+/// The "host:port" of "http://[user:password@]host:port[/]".
+std::string address_of_proxy(std::string url) {
+  url.erase(0, std::string_view("http://").size());
+  url = url.substr(0, url.find_first_of("/?#"));
+  return url.substr(url.rfind('@') + 1);
+}
+
 }  // namespace
+
+ClientResult<void> check_destination(const ClientOptions& options, const std::string& address) {
+  const char* variable = std::getenv("PAWL_INSECURE");
+  if (options.tls || options.insecure || (variable != nullptr && std::string_view(variable) == "1"))
+    return {};
+  for (const std::string& hop : {address, options.proxy.empty() ? address : address_of_proxy(options.proxy)})
+    if (const auto parsed = parse_address(hop); !parsed || !is_loopback(*parsed))
+      return invalid("the password or token would go to " + hop +
+                     " in the clear: set tls, or on a trusted network insecure (or PAWL_INSECURE=1)");
+  return {};
+}
 
 ClientResult<Credentials> read_credentials(const ClientOptions& options) {
   const ClientTls tls = options.tls.value_or(ClientTls{});

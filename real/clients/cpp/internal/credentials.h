@@ -25,4 +25,7 @@ struct Credentials {
 /// Validates the options. A file that is missing or empty is an error.
 ClientResult<Credentials> read_credentials(const ClientOptions& options);
 
+/// Refuses a "host:port" to which a password or token would travel in the clear.
+ClientResult<void> check_destination(const ClientOptions& options, const std::string& address);
+
 }  // namespace pawl::client

@@ -42,6 +42,9 @@ ClientResult<std::shared_ptr<Endpoints>> Endpoints::create(const ClientOptions& 
     return invalid("the proxy is not a URL of the form http://host:port");
   auto credentials = read_credentials(options);
   if (!credentials) return Failure(credentials.error());
+  for (const std::string& address : options.endpoints)
+    if (const auto safe = check_destination(options, address); !safe && !credentials->authorization.empty())
+      return Failure(safe.error());
   const auto read_again = [options] {
     auto read = read_credentials(options);
     return read ? std::optional(*std::move(read)) : std::nullopt;
@@ -84,6 +87,11 @@ std::optional<std::size_t> Endpoints::find(const std::string& address) const {
   const auto found = std::ranges::find(nodes_, address, &Node::address);
   if (found == nodes_.end()) return std::nullopt;
   return static_cast<std::size_t>(found - nodes_.begin());
+}
+
+bool Endpoints::may_add(const std::string& address) const {
+  const std::lock_guard lock(mutex_);
+  return credentials_->authorization.empty() || check_destination(options_, address);
 }
 
 std::size_t Endpoints::add(const std::string& address) {

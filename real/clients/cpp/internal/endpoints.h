@@ -43,6 +43,8 @@ class Endpoints {
   std::size_t size() const;
   std::string address(std::size_t index) const;
   std::optional<std::size_t> find(const std::string& address) const;
+  /// False if the login would travel to this address in the clear.
+  bool may_add(const std::string& address) const;
   /// Returns the index of the address, which may be known already.
   std::size_t add(const std::string& address);
 

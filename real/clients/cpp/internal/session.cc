@@ -201,6 +201,7 @@ std::optional<NodeId> Session::follow_hint(std::size_t source, const std::string
     if (suspect == unreachable_from_.end() || real::read_monotonic() < suspect->second)
       return node_of(*endpoint);
   }
+  if (!endpoints_->may_add(address)) return std::nullopt;
   probes_.try_emplace(address, *endpoints_, queue_, address).first->second.start(source_address);
   return std::nullopt;
 }

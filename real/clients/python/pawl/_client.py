@@ -33,17 +33,18 @@ class _Options:
     def __init__(self, endpoints: str | Iterable[str], *, timeout: float = 10, attempt_timeout: float = 2,
                  tls: Tls | None = None, user: str | None = None, password: str | None = None,
                  token: str | None = None, password_file: Path | None = None, token_file: Path | None = None,
-                 ordered_endpoints: bool = False, proxy: str | None = None,
+                 insecure: bool = False, ordered_endpoints: bool = False, proxy: str | None = None,
                  on_state_change: Callable[[ConnectionState], object] | None = None) -> None:
         """Takes gRPC addresses (host:port), as a list or separated by commas, and connects at the first call.
 
         `timeout` limits a call with all its retries. After `attempt_timeout` seconds, a call leaves a silent node.
         The endpoints are shuffled unless `ordered_endpoints` is set. Files are read again after a failure.
+        Without `tls`, a password or token goes only to loopback, unless `insecure` or PAWL_INSECURE=1 is set.
         `on_state_change` runs on a thread of its own in Client, and on the event loop in AsyncClient.
         """
         if inspect.iscoroutinefunction(on_state_change):
             raise TypeError("on_state_change must not be an async function")
-        credentials = Credentials(tls, user, password, password_file, token, token_file)
+        credentials = Credentials(tls, user, password, password_file, token, token_file, insecure)
         reporter = StateReporter(on_state_change, may_block=isinstance(self, Client))
         transport = Transport(endpoints, ordered_endpoints, credentials, proxy, reporter)
         self._caller = Caller(transport, timeout, attempt_timeout)
@@ -150,7 +151,7 @@ class Client(_Options, Calls):
         return Runner(max(self._caller.timeout, _PATIENCE_SECONDS_MIN))
 
     def execute(self, operation: Operation[T]) -> T:
-        caller = self._caller.keyed() if hasattr(operation._request, "idempotency_key") else self._caller
+        caller = self._caller.keyed() if operation._writes else self._caller
         try:
             return Runner(caller.timeout)(caller.call(operation))
         except Stalled as stall:

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import ipaddress
 import os
 import pathlib
 from dataclasses import dataclass
@@ -32,19 +33,34 @@ def _read(path: Path) -> bytes:
     return content
 
 
+def _is_loopback(host: str) -> bool:
+    """Other names are not looked up, because their addresses can change."""
+    try:
+        return host == "localhost" or ipaddress.ip_address(host.strip("[]")).is_loopback
+    except ValueError:
+        return False
+
+
 class Credentials:
     """`metadata` and `pem` hold what was read last. `version` changes with them."""
 
     def __init__(self, tls: Tls | None, user: str | None, password: str | None, password_file: Path | None,
-                 token: str | None, token_file: Path | None) -> None:
+                 token: str | None, token_file: Path | None, insecure: bool) -> None:
         if (sum(it is not None for it in (password, password_file, token, token_file)) > 1
                 or (user is None) != (password is None and password_file is None)):
             raise ValueError("give either user with password or password_file, or token, or token_file")
         self._tls, self._user = tls, user
+        self._insecure = insecure or os.environ.get("PAWL_INSECURE") == "1"
         self._secret = token if password is None else password
         self._secret_file = token_file if password_file is None else password_file
         self.metadata, self.pem = self._read_login(), self._read_pem()
         self.version = 0
+
+    def check_destination(self, host: str) -> None:
+        """Refuses a node or proxy to which the login would travel in the clear."""
+        if self.metadata and not (self._tls or self._insecure or _is_loopback(host)):
+            raise ValueError(f"the password or token would go to {host} in the clear: pass tls, or on a trusted "
+                             "network insecure=True (or set PAWL_INSECURE=1)")
 
     def reload(self) -> None:
         """A file that is being replaced may be missing or empty, so a failure keeps the previous content."""

@@ -9,7 +9,7 @@ import threading
 import weakref
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import Any, Self
+from typing import Any, Literal, Self
 
 from ._blocking import Runner
 from ._caller import Caller
@@ -51,6 +51,9 @@ class Claim:
         self.guard = Guard(name, 0)
         self.held_until = -math.inf
         self.lost = CancelToken()
+        # The application has learned that the lock is no longer held.
+        self.is_loss_seen = False
+        self._is_released = False
         self._caller = caller
         self._pid = os.getpid()
         self._in_memory = in_memory
@@ -77,6 +80,14 @@ class Claim:
     @property
     def held(self) -> bool:
         return now() < self.held_until and not self._is_interrupted and (not self._session or self._session.held)
+
+    def check_block(self, error: BaseException | None) -> None:
+        """Keeps a block that has lost its lock from ending as a success. `error` is what the block raised."""
+        has_failed = error is not None and not (isinstance(error, SystemExit) and not error.code)
+        # Closing the client only tells the block to stop. The release then shows whether the lock has lasted.
+        has_lasted = not self.lost.cancelled or self._caller.closed.cancelled and self._is_released
+        if not (has_failed or has_lasted or self.is_loss_seen):
+            raise FencedError("FENCED", f"the lock {self.name} was lost before the end of its block")
 
     async def acquire(self, signal_loss: Callable[[], None], scope: Scope) -> None:
         """`signal_loss` is called on any thread."""
@@ -176,6 +187,7 @@ class Claim:
             self._session._dependents.discard(self)
         try:
             await self._leave()
+            self._is_released = True
         except PawlError as error:
             if error.code == "FENCED":
                 self._report_loss()
@@ -351,15 +363,55 @@ class _LockState:
     @property
     def held(self) -> bool:
         """Whether the lease is still good. This reads the clock, so it is right even directly after a pause."""
-        return self._claim.held
+        held = self._claim.held
+        if not held and self._claim.guard.token:
+            self._claim.is_loss_seen = True
+        return held
+
+
+class _AsyncLoss(asyncio.Event):
+    """Notes when the application finds it set."""
+
+    def __init__(self, claim: Claim) -> None:
+        super().__init__()
+        self._claim = claim
+
+    def is_set(self) -> bool:
+        if is_set := super().is_set():
+            self._claim.is_loss_seen = True
+        return is_set
+
+    async def wait(self) -> Literal[True]:
+        await super().wait()
+        self._claim.is_loss_seen = True
+        return True
+
+
+class _Loss(threading.Event):
+    """Notes when the application finds it set."""
+
+    def __init__(self, claim: Claim) -> None:
+        super().__init__()
+        self._claim = claim
+
+    def is_set(self) -> bool:
+        if is_set := super().is_set():
+            self._claim.is_loss_seen = True
+        return is_set
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return super().wait(timeout) and self.is_set()
 
 
 class AsyncLock(_LockState):
-    """A lock for `async with`. The event `lost` is set before the lease ends, if renewal fails."""
+    """A lock for `async with`. The event `lost` is set before the lease ends, if renewal fails.
+
+    The block raises FencedError at its end if the lock was lost, unless `held` or `lost` has told the program so.
+    """
 
     def __init__(self, claim: Claim) -> None:
         self._claim = claim
-        self.lost = asyncio.Event()
+        self.lost: asyncio.Event = _AsyncLoss(claim)
 
     async def acquire(self) -> Self:
         """Waits for the lock, and starts renewing it."""
@@ -388,17 +440,21 @@ class AsyncLock(_LockState):
     async def __aenter__(self) -> Self:
         return await self._enter(Scope.BLOCK)
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, _kind: object = None, error: BaseException | None = None, *_: object) -> None:
         await self.release()
+        self._claim.check_block(error)
 
 
 class Lock(_LockState):
-    """A lock for `with`. The event `lost` is set before the lease ends, if renewal fails."""
+    """A lock for `with`. The event `lost` is set before the lease ends, if renewal fails.
+
+    The block raises FencedError at its end if the lock was lost, unless `held` or `lost` has told the program so.
+    """
 
     def __init__(self, claim: Claim, run: Runner) -> None:
         self._claim = claim
         self._run = run
-        self.lost = threading.Event()
+        self.lost: threading.Event = _Loss(claim)
 
     def acquire(self) -> Self:
         """Waits for the lock, and starts renewing it."""
@@ -423,5 +479,6 @@ class Lock(_LockState):
     def __enter__(self) -> Self:
         return self._enter(Scope.BLOCK)
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, _kind: object = None, error: BaseException | None = None, *_: object) -> None:
         self.release()
+        self._claim.check_block(error)

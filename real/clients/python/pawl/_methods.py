@@ -1,6 +1,7 @@
 """Turns the functions of `ops` into methods with the same parameters. A new operation needs one line per API here."""
 
 import abc
+import contextlib
 import inspect
 from collections.abc import Callable, Coroutine
 from typing import Any, Concatenate, ParamSpec, TypeVar, get_args
@@ -23,7 +24,9 @@ def _describe(method: Any, build: Callable[..., object]) -> None:
 
 def _blocking(build: Callable[P, Operation[T]]) -> Callable[Concatenate["Steps", P], T]:
     def method(self: "Steps", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return self.execute(build(*args, **kwargs))
+        with self._building():
+            operation = build(*args, **kwargs)
+        return self.execute(operation)
 
     _describe(method, build)
     return method
@@ -31,13 +34,21 @@ def _blocking(build: Callable[P, Operation[T]]) -> Callable[Concatenate["Steps",
 
 def _awaitable(build: Callable[P, Operation[T]]) -> Callable[Concatenate["AsyncSteps", P], Coroutine[Any, Any, T]]:
     async def method(self: "AsyncSteps", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return await self.execute(build(*args, **kwargs))
+        with self._building():
+            operation = build(*args, **kwargs)
+        return await self.execute(operation)
 
     _describe(method, build)
     return method
 
 
-class Steps(abc.ABC):
+class _Builder:
+    def _building(self) -> contextlib.AbstractContextManager[None]:
+        """Surrounds the check of an operation's arguments."""
+        return contextlib.nullcontext()
+
+
+class Steps(_Builder, abc.ABC):
     """The operations of both a client and a transaction."""
 
     @abc.abstractmethod
@@ -84,7 +95,7 @@ class Calls(Steps):
     trim_stream = _blocking(streams.trim_stream)
 
 
-class AsyncSteps(abc.ABC):
+class AsyncSteps(_Builder, abc.ABC):
     """The operations of both a client and a transaction."""
 
     @abc.abstractmethod

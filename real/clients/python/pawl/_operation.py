@@ -19,6 +19,10 @@ class Operation(Generic[Result]):
         self._decode = decode
         self._request = _wire.build(_wire.method_classes(method)[0], **fields)
 
+    @property
+    def _writes(self) -> bool:
+        return hasattr(self._request, "idempotency_key")
+
     def _decode_step(self, result: Any) -> Result:
         return self._decode(getattr(result, result.WhichOneof("result")))
 

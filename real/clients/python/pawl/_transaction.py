@@ -19,7 +19,7 @@ T = TypeVar("T")
 
 
 class AsyncTransaction(AsyncSteps):
-    """Reads one snapshot, and buffers writes until the commit."""
+    """Reads one snapshot, and buffers writes until the commit. It cannot commit once a write has failed."""
 
     def __init__(self, caller: Caller, deadline: Deadline, retry: str) -> None:
         self._caller = caller
@@ -27,17 +27,19 @@ class AsyncTransaction(AsyncSteps):
         self._token = retry
         self._has_pins = bool(retry)
         self._conflict: ConflictError | None = None
+        self._failed_write: BaseException | None = None
         self._ended = False
         self._buffer = WriteBuffer()
         # Each step needs the token of the one before it.
         self._turn = asyncio.Lock()
 
     async def execute(self, operation: Operation[T]) -> T:
-        async with self._turn:
-            self._check_open()
-            if (reply := self._buffer.hold(operation._request)) is not None:
-                return operation._decode(reply)
-            [result] = await self._send([operation._request])
+        with self._noting_failure(operation._writes):
+            async with self._turn:
+                self._check_open()
+                if (reply := self._buffer.hold(operation._request)) is not None:
+                    return operation._decode(reply)
+                [result] = await self._send([operation._request])
         if result.HasField("error"):
             raise _typed(decode_error(result.error))
         return operation._decode_step(result)
@@ -45,9 +47,32 @@ class AsyncTransaction(AsyncSteps):
     async def execute_batch(self, operations: Iterable[Operation[object]]) -> list[Any]:
         """Runs steps from `pawl.ops` in one request, all or none. A missing sequence has the result None."""
         steps = list(operations)
-        async with self._turn:
-            results = await self._send([step._request for step in steps])
+        with self._noting_failure(any(step._writes for step in steps)):
+            async with self._turn:
+                results = await self._send([step._request for step in steps])
         return [None if result.HasField("error") else step._decode_step(result) for step, result in zip(steps, results)]
+
+    def _building(self) -> contextlib.AbstractContextManager[None]:
+        return self._noting_failure(writes=True)
+
+    @contextlib.contextmanager
+    def _noting_failure(self, writes: bool) -> Iterator[None]:
+        """The function can catch the error, or cancel the step, and the commit would then lack that write."""
+        try:
+            yield
+        except BaseException as error:
+            if writes and self._failed_write is None:
+                self._failed_write = error
+            raise
+
+    def _check_writes(self) -> None:
+        if (cause := self._failed_write) is None:
+            return
+        if isinstance(cause, PawlError):
+            code, detail = cause.code, cause.detail
+        else:
+            code, detail = "INVALID_ARGUMENT" if isinstance(cause, Exception) else "CANCELLED", repr(cause)
+        raise _typed(PawlError(code, f"nothing was committed, because a write failed: {detail}")) from cause
 
     async def _send(self, requests: list[Any]) -> list[Any]:
         """Also sends the buffer. A failure keeps it, so that no commit can omit a write."""
@@ -78,6 +103,7 @@ class AsyncTransaction(AsyncSteps):
 
     async def _commit(self) -> None:
         async with self._turn:
+            self._check_writes()
             await self._send([])
             await self._call("Commit", transaction=self._token)
             self._ended = True
@@ -97,11 +123,14 @@ class AsyncTransaction(AsyncSteps):
 
 
 class Transaction(Steps):
-    """Reads one snapshot, and buffers writes until the commit."""
+    """Reads one snapshot, and buffers writes until the commit. It cannot commit once a write has failed."""
 
     def __init__(self, transaction: AsyncTransaction, run: Runner) -> None:
         self._transaction = transaction
         self._run = run
+
+    def _building(self) -> contextlib.AbstractContextManager[None]:
+        return self._transaction._building()
 
     def execute(self, operation: Operation[T]) -> T:
         return self._run(self._transaction.execute(operation))

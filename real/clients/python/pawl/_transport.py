@@ -32,10 +32,11 @@ def _parse(endpoints: str | Iterable[str]) -> list[str]:
     return parsed
 
 
-def _check_proxy(proxy: str) -> None:
+def _host_of_proxy(proxy: str) -> str:
     url = urllib.parse.urlsplit(proxy)
     if url.scheme != "http" or not url.hostname or not url.port:
         raise ValueError("the proxy must be http://host:port")
+    return url.hostname
 
 
 class Transport:
@@ -44,8 +45,10 @@ class Transport:
     def __init__(self, endpoints: str | Iterable[str], ordered: bool, credentials: Credentials, proxy: str | None,
                  reporter: StateReporter) -> None:
         if proxy is not None:
-            _check_proxy(proxy)
+            credentials.check_destination(_host_of_proxy(proxy))
         self._names = _parse(endpoints)
+        for name in self._names:
+            credentials.check_destination(name.rpartition(":")[0])
         self.credentials = credentials
         self.closed = CancelToken()
         # The cluster's wall clock minus ours.

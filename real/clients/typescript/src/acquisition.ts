@@ -31,7 +31,11 @@ export class Acquisition {
 
   /** Whether a `FENCED` of `run` was about the queue position or the lease, so that a new request can succeed. */
   get mayQueueAgain(): boolean {
-    return this.#token !== undefined && this.session?.held !== false;
+    return this.#token !== undefined && !this.#hasSessionEnded;
+  }
+
+  get #hasSessionEnded(): boolean {
+    return this.session !== undefined && Lock.ended(this.session).aborted;
   }
 
   /** Waits for the grant. Fails with `FENCED` if the queue position, the lease or the session has ended. */
@@ -79,7 +83,7 @@ export class Acquisition {
 
   /** The cluster may still have a session that has ended here, while the work under it stops. */
   #checkSession(): void {
-    if (this.session?.held === false) throw new PawlError("FENCED", `the session ${this.session.name} has ended`);
+    if (this.#hasSessionEnded) throw new PawlError("FENCED", `the session ${this.session?.name ?? ""} has ended`);
   }
 
   async #join(signal: AbortSignal): Promise<{ token: bigint; granted: boolean }> {

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { isIPv4 } from "node:net";
 import { createSecureContext } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { checkArgument, PawlError } from "./errors.js";
@@ -44,6 +45,18 @@ function readLogin({ credentials: login }: ClientOptions): string | undefined {
   }
   const password = "password" in login ? login.password : readFile(login.passwordFile);
   return `Basic ${Buffer.from(`${login.user}:${password}`).toString("base64")}`;
+}
+
+/** Other names are not looked up, because their addresses can change. */
+function isLoopback(host: string): boolean {
+  return ["localhost", "::1", "[::1]"].includes(host) || (isIPv4(host) && host.startsWith("127."));
+}
+
+/** Refuses a node or proxy to which the login would travel in the clear. */
+export function checkDestination({ credentials, tls, insecure }: ClientOptions, host: string): void {
+  if (!credentials || tls || insecure === true || process.env.PAWL_INSECURE === "1") return;
+  checkArgument(isLoopback(host), `the password or token would go to ${host} in the clear: set tls, or on a trusted ` +
+    "network insecure: true (or PAWL_INSECURE=1)");
 }
 
 /** A file that is being replaced may be missing or incomplete, so a failure keeps the previous content. */

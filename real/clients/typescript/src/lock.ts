@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { hasCode, ignoring, PawlError } from "./errors.js";
+import { LossWitness } from "./loss-witness.js";
 import type { CallOptions, Guard } from "./options.js";
 import { Scope } from "./scope.js";
 import type { Transport } from "./transport.js";
@@ -44,6 +45,7 @@ export class Lock implements AsyncDisposable {
   /** Pass as `guard` to fence a write, or as `session` to have a key deleted when the lock ends. */
   readonly guard: Guard;
   readonly #ended = new AbortController();
+  readonly #witness: LossWitness;
   #lostAt = 0;
   #isLost = false;
   #refusal: unknown;
@@ -61,6 +63,7 @@ export class Lock implements AsyncDisposable {
     this.token = claim.token;
     this.guard = { lock: claim.name, token: claim.token };
     setMaxListeners(0, this.#ended.signal);
+    this.#witness = new LossWitness(this.#ended.signal, this.guard);
     lockOfGuard.set(this.guard, this);
     this.#session = session;
     if (session) session.#dependents.add(this);
@@ -69,14 +72,26 @@ export class Lock implements AsyncDisposable {
 
   /** For `Locks.close`: tells the work to stop, and releases the lock unless that goes on. */
   static async close(lock: Lock): Promise<void> {
-    if (lock.held) lock.#end(new PawlError("CANCELLED", "the client is closed"));
+    if (lock.#isHeld) lock.#end(new PawlError("CANCELLED", "the client is closed"));
     if (!lock.#work || (await endsSoon(lock.#work))) await lock.#dispose();
+  }
+
+  /** For `Locks`: like `signal`, but reading it does not count as the application's. */
+  static ended(lock: Lock): AbortSignal {
+    lock.#checkLease();
+    return lock.#ended.signal;
+  }
+
+  /** For `Locks.lead`: begins a block whose end never throws, and returns that end. */
+  static beginWork(lock: Lock): () => Promise<void> {
+    if (!lock.#released) lock.#work ??= new Promise((resolve) => (lock.#endWork = resolve));
+    return () => lock.#dispose();
   }
 
   /** Aborts when the lock is lost (reason `FENCED`), before its lease ends, or released (reason `CANCELLED`). */
   get signal(): AbortSignal {
-    if (this.#session?.held === false || performance.now() >= this.#lostAt) this.#lose();
-    return this.#ended.signal;
+    this.#checkLease();
+    return this.#witness.signal;
   }
 
   /** Whether the lock is still held. Reads the clock, so it is right even after the event loop was blocked. */
@@ -107,12 +122,26 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * Like `release`, but never throws, so that it cannot hide the result of the protected work. `await using` reads
-   * this property when its block begins, which is how the lock knows of the block.
+   * Like `release`, but throws only `FENCED`: if the lock was lost, and the application has not seen that.
+   * `await using` reads this property when its block begins, which is how the lock knows of the block.
    */
   get [Symbol.asyncDispose](): () => Promise<void> {
-    if (!this.#released) this.#work ??= new Promise((resolve) => (this.#endWork = resolve));
-    return () => this.#dispose();
+    const endWork = Lock.beginWork(this);
+    return async () => {
+      // The release itself aborts the signal, and what that interrupts has seen no loss.
+      const hasSeen = this.#witness.hasSeen;
+      await endWork();
+      if (!this.#isLost || hasSeen) return;
+      throw new PawlError("FENCED", `the lock ${this.name} was lost before the end of its block`);
+    };
+  }
+
+  get #isHeld(): boolean {
+    return !Lock.ended(this).aborted;
+  }
+
+  #checkLease(): void {
+    if ((this.#session && !this.#session.#isHeld) || performance.now() >= this.#lostAt) this.#lose();
   }
 
   get #briefly(): CallOptions {
@@ -124,7 +153,7 @@ export class Lock implements AsyncDisposable {
   }
 
   async #release(options?: CallOptions): Promise<void> {
-    if (this.held) this.#end(new PawlError("CANCELLED", `lock ${this.name} was released`));
+    if (this.#isHeld) this.#end(new PawlError("CANCELLED", `lock ${this.name} was released`));
     if (this.#session) this.#session.#dependents.delete(this);
     const running = [...this.#dependents].flatMap((lock) => (lock.#work ? [lock.#work] : []));
     if (running.length === 0 || (await endsSoon(Promise.all(running)))) await this.#sendRelease(options);
@@ -154,10 +183,10 @@ export class Lock implements AsyncDisposable {
   async #renew(): Promise<void> {
     const sentAt = performance.now();
     try {
-      await renew(this.transport, this.claim, this.signal);
-      if (this.held) this.#schedule(sentAt);
+      await renew(this.transport, this.claim, Lock.ended(this));
+      if (this.#isHeld) this.#schedule(sentAt);
     } catch (error) {
-      if (!this.held) return;
+      if (!this.#isHeld) return;
       if (hasCode(error, "FENCED")) {
         this.#end(error);
       } else {

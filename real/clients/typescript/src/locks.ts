@@ -60,7 +60,7 @@ export class Locks {
   ): Promise<T> {
     for (;;) {
       const lock = await this.#campaign(name, options);
-      const dispose = lock[Symbol.asyncDispose];
+      const dispose = Lock.beginWork(lock);
       if (!lock.held) {
         await dispose();
         continue;
@@ -134,8 +134,9 @@ export class Locks {
       const acquisition = new Acquisition(this.transport, { ...fields, name, leaseMs, waitMs }, session);
       try {
         const lock = await acquisition.run(scope.signal);
-        lock.signal.addEventListener("abort", () => this.#held.delete(lock));
-        if (lock.held) this.#held.add(lock);
+        const ended = Lock.ended(lock);
+        ended.addEventListener("abort", () => this.#held.delete(lock));
+        if (!ended.aborted) this.#held.add(lock);
         return lock;
       } catch (error) {
         if (hasCode(error, "FENCED") && acquisition.mayQueueAgain) continue;

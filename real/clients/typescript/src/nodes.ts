@@ -1,8 +1,8 @@
 import { Backoff } from "./backoff.js";
-import { Credentials } from "./credentials.js";
+import { checkDestination, Credentials } from "./credentials.js";
 import { checkAddress, Endpoint, parseProxy } from "./endpoint.js";
 import { checkArgument, hasCode, isResponse, type PawlError } from "./errors.js";
-import { HostName, shuffled, type Node } from "./host-name.js";
+import { HostName, hostOf, shuffled, type Node } from "./host-name.js";
 import type { ClientOptions } from "./options.js";
 import { Scope } from "./scope.js";
 import { StateReporter } from "./state.js";
@@ -36,6 +36,8 @@ export class Nodes {
     this.#names = (settings.ordered ? endpoints : shuffled(endpoints)).map((it) => new HostName(it, settings));
     this.#node = this.#all[0] as Node;
     this.#proxy = options.proxy === undefined ? undefined : parseProxy(options.proxy);
+    for (const endpoint of endpoints) checkDestination(options, hostOf(endpoint));
+    if (this.#proxy) checkDestination(options, this.#proxy.hostname);
     this.credentials = new Credentials(options);
     this.reporter = new StateReporter(options.logger, options.onStateChange);
   }

@@ -19,6 +19,8 @@ export interface ClientOptions {
     | { tokenFile: string }
     | { user: string; password: string }
     | { user: string; passwordFile: string };
+  /** Lets `credentials` travel without TLS to other hosts than loopback. So does `PAWL_INSECURE=1`. */
+  insecure?: boolean;
   /** An HTTP proxy, as `http://host:port`. Variables such as `http_proxy` are ignored. */
   proxy?: string;
   /** Default: `util.debuglog`, which `NODE_DEBUG=pawl` turns on. */

@@ -1,5 +1,5 @@
 import { Backoff } from "./backoff.js";
-import { checkArgument, hasCode, ignoring, type PawlError } from "./errors.js";
+import { amend, checkArgument, hasCode, ignoring, PawlError } from "./errors.js";
 import type { WriteKey } from "./idempotency-key.js";
 import { checkExact, required, type Bytes, type Input, type Int64 } from "./input.js";
 import type { CallOptions, Fields, WriteOptions } from "./options.js";
@@ -24,11 +24,24 @@ function onlyResult<Kind extends keyof Results>(results: wire.StepResult[], kind
   return required(result.case === kind ? result.value : undefined) as Results[Kind];
 }
 
-/** One run of an interactive transaction. Reads see a snapshot and the run's own writes. */
+/** The kinds of steps whose requests take no idempotency key. */
+const READS = wire.StepSchema.fields
+  .filter(({ message }) => message && !("idempotencyKey" in message.field))
+  .map(({ localName }) => localName);
+
+function writes(step: Step): boolean {
+  return Object.entries<unknown>(step).some(([kind, request]) => request !== undefined && !READS.includes(kind));
+}
+
+/**
+ * One run of an interactive transaction. Reads see a snapshot and the run's own writes. It cannot commit once a write
+ * has failed.
+ */
 export class Transaction {
   /** Each request needs the previous response's token, so concurrent operations take turns. */
   #queue: Promise<unknown> = Promise.resolve();
   #conflict: PawlError | undefined;
+  #failedWrite: PawlError | undefined;
   #open = true;
   readonly #buffer = new WriteBuffer();
 
@@ -65,7 +78,8 @@ export class Transaction {
 
   /** Runs any steps in one request. If one fails, none is added to the transaction. */
   execute(...steps: Step[]): Promise<wire.StepResult[]> {
-    return this.#enqueue(() => this.#send(steps));
+    const send = () => this.#send(steps);
+    return steps.some(writes) ? this.#write(send) : this.#enqueue(send);
   }
 
   /** Reads a key; `undefined` if it does not exist. */
@@ -76,7 +90,7 @@ export class Transaction {
   /** Stores a value. Without a condition, it is usually sent with the next request. */
   set(key: Bytes, value: Bytes, fields?: Fields<wire.SetKeyRequest, "key" | "value">): Promise<wire.WriteReply> {
     const set = { ...fields, key, value };
-    return this.#enqueue(async () => this.#buffer.hold(set) ?? onlyResult(await this.#send([{ set }]), "write"));
+    return this.#write(async () => this.#buffer.hold(set) ?? onlyResult(await this.#send([{ set }]), "write"));
   }
 
   /** Deletes a key. */
@@ -86,8 +100,11 @@ export class Transaction {
 
   /** Adds to the integer that a key holds, and returns the sum. */
   async increment(key: Bytes, delta: Int64 = 1, fields?: { space?: string }): Promise<bigint> {
-    checkExact("delta", delta);
-    return BigInt((await this.#step({ increment: { ...fields, key, delta: String(delta) } }, "write")).number);
+    return this.#write(async () => {
+      checkExact("delta", delta);
+      const results = await this.#send([{ increment: { ...fields, key, delta: String(delta) } }]);
+      return BigInt(onlyResult(results, "write").number);
+    });
   }
 
   /** Lists a prefix or range in byte order. */
@@ -108,6 +125,14 @@ export class Transaction {
     return onlyResult(await this.execute(step), kind);
   }
 
+  /** The user's function can catch the error, and the commit would then lack this write. */
+  #write<T>(request: () => Promise<T>): Promise<T> {
+    return this.#enqueue(() => request().catch((cause: unknown) => {
+      this.#failedWrite ??= cause instanceof PawlError ? cause : new PawlError("UNKNOWN", String(cause), { cause });
+      throw cause;
+    }));
+  }
+
   /** Also sends the buffer. A failure keeps it, so that no commit can omit a write. */
   async #send(steps: Step[]): Promise<wire.StepResult[]> {
     const request = { ...this.limits, transaction: this.token, steps: [...this.#buffer.steps, ...steps] };
@@ -120,6 +145,8 @@ export class Transaction {
 
   async #commit(options: WriteOptions, key: WriteKey): Promise<void> {
     const done = this.#enqueue(async () => {
+      const failed = this.#failedWrite;
+      if (failed) throw amend(failed, {}, `nothing was committed, because a write failed: ${failed.detail}`);
       if (this.#buffer.steps.length > 0) await this.#send([]);
       await this.transport.call(method.commit, { ...options, transaction: this.token }, { key });
     });

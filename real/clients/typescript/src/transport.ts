@@ -5,6 +5,7 @@ import type { Endpoint } from "./endpoint.js";
 import { amend, checkArgument, hasCode, mayHaveHappened, PawlError, type ErrorCode } from "./errors.js";
 import { idempotencyKeyAt, type WriteKey } from "./idempotency-key.js";
 import { encode } from "./input.js";
+import { LossWitness } from "./loss-witness.js";
 import { Nodes } from "./nodes.js";
 import type { CallOptions, ClientOptions, Options, WriteOptions } from "./options.js";
 import { replayedSequences } from "./replay.js";
@@ -109,6 +110,7 @@ export class Transport {
       const certainty = writes ? "MAY_HAVE_HAPPENED" : "DID_NOT_HAPPEN";
       const error = cause instanceof PawlError ? cause : new PawlError("UNKNOWN", String(cause), { certainty, cause });
       if (key && mayHaveHappened(error)) key.mayHaveHappened = true;
+      if (guard) LossWitness.noteFailure(guard, error);
       // The caller may have used its key in an earlier call, whose record is gone.
       const forgotten = error.code === "KEY_EXPIRED" && (!key?.isGenerated || key.mayHaveHappened);
       throw amend(error, { idempotencyKey: key?.value, ...(forgotten && { certainty }) });

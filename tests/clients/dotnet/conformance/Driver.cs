@@ -118,7 +118,14 @@ internal sealed class Command(JsonNode request)
                 held.Lost.Register(() => Event(new { lost = true }));
                 return new { token = $"{held.FencingToken}" };
             case "unlock":
-                await Locks[Text("handle")].DisposeAsync();
+                try
+                {
+                    await Locks[Text("handle")].DisposeAsync();
+                }
+                catch (PawlException error) when (error.Code == PawlErrorCode.Fenced)
+                {
+                    return new { lost = true };
+                }
                 return new { lost = Locks[Text("handle")].Lost.IsCancellationRequested };
             case "lead":
                 await Client.Lead(Text("name"), Time("lease_ms")!.Value, Work, default, cancel);
@@ -168,6 +175,7 @@ internal sealed class Command(JsonNode request)
         Token = Optional("token"),
         TokenFile = Optional("token_file"),
         UseGrpc = Environment.GetCommandLineArgs().Contains("--grpc"),
+        Insecure = Flag("insecure"),
         OrderedEndpoints = Flag("ordered"),
         Proxy = Optional("proxy") is { } proxy ? new WebProxy(proxy) : null,
         Log = (level, message) =>
@@ -205,7 +213,10 @@ internal sealed class Command(JsonNode request)
     private async Task RunScope(PawlLock held, CancellationToken stop)
     {
         Event(new { entered = $"{held.FencingToken}" });
-        await using var told = stop.Register(() => Event(new { stopping = true }));
+        await using var told = stop.Register(() =>
+        {
+            if (Optional("action") != "blind") Event(new { stopping = Text("kind") == "lead" || !held.IsHeld });
+        });
         if (Optional("action") == "close") Client.Dispose();
         while (!File.Exists(Text("until_file"))) await Task.Delay(20, CancellationToken.None);
     }
@@ -223,8 +234,10 @@ internal sealed class Command(JsonNode request)
     private async Task IgnoreError(PawlTransaction transaction)
     {
         await transaction.Set(Text("key"), "1");
-        Task increment = transaction.Execute(new IncrementKey(Text("text")));
-        await increment.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var increment = new IncrementKey(Text("text"));
+        Task step = Optional("action") == "read" ? transaction.Get(Text("text"))
+            : Flag("batch") ? transaction.ExecuteBatch(increment) : transaction.Execute(increment);
+        await step.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<object> Steps(PawlTransaction transaction)

@@ -29,7 +29,7 @@ type request struct {
 	Handle, Guard, Session, Owner          string
 	CA, Cert, User, Password, Token, Proxy string
 	Endpoints, Keys, Args                  []string
-	Ordered, Batch                         bool
+	Ordered, Batch, Insecure               bool
 	Steps                                  []step
 
 	Initial, Increment, Delta int64        `json:",string"`

@@ -104,7 +104,13 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 	case "ignore_error":
 		return object{}, c.RunTx(ctx, func(ctx context.Context, tx *pawl.Tx) error {
 			_, err := tx.Set(ctx, pawl.SetOp{Key: r.Key, Value: []byte("1")})
-			_, _ = tx.Increment(ctx, pawl.IncrementOp{Key: r.Text, Delta: 1})
+			if step := (pawl.IncrementOp{Key: r.Text, Delta: 1}); r.Action == "read" {
+				_, _ = tx.Get(ctx, pawl.GetOp{Key: r.Text})
+			} else if r.Batch {
+				_, _ = tx.ExecuteBatch(ctx, step)
+			} else {
+				_, _ = tx.Increment(ctx, step)
+			}
 			return err
 		})
 	case "proclaim":
@@ -143,7 +149,7 @@ func (r *request) connect() error {
 		Endpoints: r.Endpoints, OrderedEndpoints: r.Ordered, AttemptTimeout: r.AttemptTimeout.duration(),
 		CAFile: r.CA, CertFile: r.Cert, KeyFile: r.CertKey, Proxy: r.Proxy,
 		User: r.User, Password: r.Password, PasswordFile: r.PasswordFile, Token: r.Token, TokenFile: r.TokenFile,
-		Logger: logger{}, Timeout: 2 * time.Minute,
+		Insecure: r.Insecure, Logger: logger{}, Timeout: 2 * time.Minute,
 		OnStateChange: func(state pawl.State) {
 			r.send("event", object{"connected": state.Connected, "endpoint": state.Endpoint})
 		},
@@ -272,7 +278,7 @@ func (r *request) scope(ctx context.Context, c *pawl.Client) error {
 			if _, err := os.Stat(r.UntilFile); err == nil {
 				return nil
 			}
-			if ctx.Err() != nil && !isTold {
+			if r.Action != "blind" && ctx.Err() != nil && !isTold {
 				isTold = true
 				r.send("event", object{"stopping": true})
 			}

@@ -62,12 +62,12 @@ public final class AsyncPawlClient {
 
     /** If the future is cancelled, the wait ends, and a lock that was granted meanwhile is released. */
     public CompletableFuture<PawlLock> lock(LockOptions options) {
-        return start(Threads.SHARED, () -> withoutHolder(client.lock(options)), PawlLock::close);
+        return start(Threads.SHARED, () -> withoutHolder(client.lock(options)), PawlLock::release);
     }
 
     public CompletableFuture<Optional<PawlLock>> tryLock(LockOptions options, Duration wait) {
         return start(Threads.SHARED, () -> client.tryLock(options, wait).map(AsyncPawlClient::withoutHolder),
-            unwanted -> unwanted.ifPresent(PawlLock::close));
+            unwanted -> unwanted.ifPresent(PawlLock::release));
     }
 
     /** Cancelling the future interrupts the task. The lock is still released only after the task has ended. */

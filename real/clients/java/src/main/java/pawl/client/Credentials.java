@@ -1,6 +1,8 @@
 package pawl.client;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +22,29 @@ record Credentials(String authorization, String caPem, String certificatePem, St
         }
         return new Credentials(authorization, contentOf(settings.caFile), contentOf(settings.certificateFile),
             contentOf(settings.keyFile));
+    }
+
+    /** Refuses an endpoint to which the login would travel in the clear. */
+    static void checkDestination(PawlClientBuilder settings, URI endpoint) {
+        boolean hasLogin = settings.user != null || settings.token != null || settings.tokenFile != null;
+        if (!hasLogin || endpoint.getScheme().equals("https") || settings.isInsecure
+            || "1".equals(System.getenv("PAWL_INSECURE"))) {
+            return;
+        }
+        requireLoopback(endpoint.getHost());
+        if (settings.proxy != null) {
+            InetAddress resolved = settings.proxy.getAddress();
+            if (resolved == null || !resolved.isLoopbackAddress()) {
+                requireLoopback(settings.proxy.getHostString());
+            }
+        }
+    }
+
+    /** Other names are not looked up, because their addresses can change. */
+    private static void requireLoopback(String host) {
+        PawlClientBuilder.require(host.matches("localhost|127(\\.\\d{1,3}){3}|\\[::1]"),
+            "the password or token would go to " + host + " in the clear: use TLS, or on a trusted network "
+                + "insecure(true) (or set PAWL_INSECURE=1)");
     }
 
     /** The same without the login. */

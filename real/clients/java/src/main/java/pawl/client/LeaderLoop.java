@@ -25,8 +25,10 @@ final class LeaderLoop {
                 continue;
             }
             CompletableFuture<T> outcome;
-            try (lock) {
+            try {
                 outcome = runUntilStopped(lock, task);
+            } finally {
+                lock.release();
             }
             if (lock.wasLost() && !open.isStopped()) {
                 continue;

@@ -32,7 +32,7 @@ final class Locks {
                 return lock;
             } catch (PawlException error) {
                 boolean hasLostPosition = claim.token() != 0 && error.code() == ErrorCode.FENCED
-                    && (options.session == null || options.session.isHeld());
+                    && (options.session == null || options.session.holds());
                 if (!hasLostPosition) {
                     Signal.of(CompletableFuture.runAsync(claim::abandon, Threads.SHARED))
                         .awaitUninterruptibly(CLEANUP_WAIT_NANOS);
@@ -46,7 +46,7 @@ final class Locks {
     void close() {
         List<PawlLock> locks = List.copyOf(held);
         transport.closed.fire();
-        locks.forEach(PawlLock::isHeld);
+        locks.forEach(PawlLock::holds);
         PawlLock.awaitScopes(locks);
         Deadline limit = Deadline.after(transport.attemptTimeoutNanos);
         locks.stream().filter(it -> it.scopeEnded.hasFired())
@@ -63,7 +63,7 @@ final class Locks {
 
     /** The cluster may still have a session that has ended here, while the work under it stops. */
     private void requireSession(LockOptions options) {
-        if (options.session != null && !options.session.isHeld() && !transport.closed.hasFired()) {
+        if (options.session != null && !options.session.holds() && !transport.closed.hasFired()) {
             throw new PawlException(ErrorCode.FENCED,
                 "the session " + Reporter.quoted(options.session.name()) + " has ended");
         }

@@ -60,6 +60,7 @@ final class Nodes {
         reporter = new Reporter(settings.stateListener);
         pools = new HttpClients(settings);
         settings.endpoints.forEach(it -> endpoints.add(new Endpoint(it, settings.usesTls())));
+        endpoints.forEach(it -> Credentials.checkDestination(settings, it.uri));
         if (!settings.isOrdered) {
             Collections.shuffle(endpoints);
         }

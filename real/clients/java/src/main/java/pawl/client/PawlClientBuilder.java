@@ -23,6 +23,7 @@ public final class PawlClientBuilder implements Cloneable {
     Path passwordFile;
     String token;
     Path tokenFile;
+    boolean isInsecure;
     InetSocketAddress proxy;
     Consumer<ConnectionState> stateListener = state -> {};
 
@@ -96,6 +97,12 @@ public final class PawlClientBuilder implements Cloneable {
 
     public PawlClientBuilder tokenFile(Path file) {
         tokenFile = Objects.requireNonNull(file);
+        return this;
+    }
+
+    /** Lets a password or token travel without TLS to other hosts than loopback. So does PAWL_INSECURE=1. */
+    public PawlClientBuilder insecure(boolean insecure) {
+        isInsecure = insecure;
         return this;
     }
 

@@ -31,6 +31,9 @@ public final class PawlLock implements AutoCloseable {
     private final CompletableFuture<Void> loss = new CompletableFuture<>();
     private final AtomicBoolean isLost = new AtomicBoolean();
     private final AtomicBoolean isClosed = new AtomicBoolean();
+    private volatile boolean isLossSeen;
+    /** The cluster has accepted the release, so the lock has lasted until then. */
+    private volatile boolean hasLasted;
     private volatile long leaseStart;
     /** The thread that runs the code under it, as far as is known. */
     private volatile Thread holder = Thread.currentThread();
@@ -73,9 +76,18 @@ public final class PawlLock implements AutoCloseable {
 
     /** It reads the clock, so it is also right directly after the process was paused. */
     public boolean isHeld() {
+        boolean isHeld = holds();
+        if (!isHeld) {
+            isLossSeen = true;
+        }
+        return isHeld;
+    }
+
+    /** For the library, whose questions tell the application nothing. */
+    boolean holds() {
         PawlLock session = claim.options.session;
         boolean isOver = claim.leaseNanos > 0 && nanosUntilLoss() <= 0 || claim.transport.closed.hasFired()
-            || session != null && !session.isHeld();
+            || session != null && !session.holds();
         if (isOver && !ended.hasFired()) {
             lose();
         }
@@ -104,6 +116,7 @@ public final class PawlLock implements AutoCloseable {
             claim.proclaim(owner, claim.transport.deadline(callNanos));
         } catch (PawlException error) {
             if (error.code() == ErrorCode.FENCED) {
+                isLossSeen = true;
                 lose();
             }
             throw error;
@@ -111,17 +124,29 @@ public final class PawlLock implements AutoCloseable {
     }
 
     /**
-     * Releases the lock, even on an interrupted thread. It never throws: after five seconds the release goes on in the
-     * background, and a lock that cannot be released expires.
+     * Releases the lock, even on an interrupted thread. After five seconds the release goes on in the background, and
+     * a lock that cannot be released expires.
      *
      * <p>A session first signals the loss of the locks under it, and is released only when all of them are closed. This
      * waits up to two seconds for that.
+     *
+     * @throws PawlException with FENCED, once, if the lock was lost and neither {@link #isHeld()} nor
+     *     {@link #wasLost()} has said so
      */
     @Override
     public void close() {
-        isHeld();
+        // Closing the client only tells the holder to stop. The release then shows whether the lock has lasted.
+        if (release() && isLost.get() && !isLossSeen && !(hasLasted && claim.transport.closed.hasFired())) {
+            throw new PawlException(ErrorCode.FENCED,
+                "the lock " + Reporter.quoted(name()) + " was lost before the end of its block");
+        }
+    }
+
+    /** Like {@link #close()}, but never throws. Returns false if the lock was closed before. */
+    boolean release() {
+        holds();
         if (isClosed.getAndSet(true)) {
-            return;
+            return false;
         }
         ended.fire();
         scopeEnded.fire();
@@ -134,6 +159,7 @@ public final class PawlLock implements AutoCloseable {
         if (awaitScopes(running)) {
             released.awaitUninterruptibly(RELEASE_WAIT_NANOS);
         }
+        return true;
     }
 
     /** Returns whether their holders have closed all of them in time. This thread cannot close its own meanwhile. */
@@ -150,6 +176,7 @@ public final class PawlLock implements AutoCloseable {
             Deadline lease = Deadline.after(claim.leaseNanos > 0 ? claim.leaseNanos : Deadline.FOREVER);
             if (running.stream().allMatch(it -> lease.await(it.scopeEnded, Deadline.FOREVER))) {
                 claim.release();
+                hasLasted = true;
             }
         } catch (PawlException error) {
             if (error.code() == ErrorCode.FENCED) {
@@ -169,7 +196,7 @@ public final class PawlLock implements AutoCloseable {
     private void keep() {
         long lease = claim.leaseNanos;
         long pause = lease / 4 - (System.nanoTime() - leaseStart);
-        while (isHeld()) {
+        while (holds()) {
             Deadline trusted = claim.transport.deadline(lease > 0 ? nanosUntilLoss() : Deadline.FOREVER).or(ended);
             if (!trusted.sleep(lease > 0 ? pause : Deadline.FOREVER)) {
                 continue;
@@ -177,7 +204,7 @@ public final class PawlLock implements AutoCloseable {
             long start = System.nanoTime();
             try {
                 claim.renew(lease, trusted);
-                if (isHeld()) {
+                if (holds()) {
                     leaseStart = start;
                 }
                 pause = lease / 4 - (System.nanoTime() - start);

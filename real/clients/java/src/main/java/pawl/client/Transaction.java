@@ -20,7 +20,8 @@ import pawl.client.api.StepResult;
 import pawl.client.api.WriteReply;
 
 /**
- * One run of an interactive transaction. Reads see one snapshot and the transaction's own writes.
+ * One run of an interactive transaction. Reads see one snapshot and the transaction's own writes. It cannot commit
+ * once a write has failed.
  *
  * <p>A set without a condition is sent with the next request. Its reply has only `applied`, and if it is invalid, all
  * later requests and the commit fail.
@@ -38,6 +39,8 @@ public final class Transaction extends Operations {
     private String token;
     /** A conflict, or the end of the run. */
     private PawlException end;
+    /** The body can catch it, and the commit would then lack that write. */
+    private RuntimeException failedWrite;
 
     private Transaction(Transport transport, Deadline deadline, String token) {
         this.transport = transport;
@@ -85,6 +88,17 @@ public final class Transaction extends Operations {
 
     /** Runs the requests in one round trip. {@link Request#replyIn} reads each result. */
     public synchronized List<StepResult> executeBatch(List<? extends Request<?>> requests) {
+        try {
+            return flush(requests);
+        } catch (RuntimeException error) {
+            if (failedWrite == null && requests.stream().anyMatch(it -> it.route().writes())) {
+                failedWrite = error;
+            }
+            throw error;
+        }
+    }
+
+    private List<StepResult> flush(List<? extends Request<?>> requests) {
         if (end != null) {
             throw end.ofCall(null);
         }
@@ -116,7 +130,12 @@ public final class Transaction extends Operations {
     }
 
     private synchronized void commit(Write write) {
-        executeBatch(List.of());
+        if (failedWrite != null) {
+            ErrorCode code = failedWrite instanceof PawlException error ? error.code() : ErrorCode.INVALID_ARGUMENT;
+            throw new PawlException(code, "nothing was committed, because a write failed: " + failedWrite.getMessage(),
+                failedWrite);
+        }
+        flush(List.of());
         var call = new Call(new CommitRequest().setTransaction(token));
         call.write = write;
         send(call);
