@@ -13,6 +13,7 @@
 #include "core/wire/store_api.h"
 #include "core/wire/transactions.pb.h"
 #include "real/api/activity.h"
+#include "real/api/client_call.h"
 #include "real/api/cluster.h"
 #include "real/api/lock_stream.h"
 #include "real/api/method_access.h"
@@ -103,7 +104,7 @@ void submit_call(Gateway& gateway, const CallContext& context,
 UnaryHandler step_handler(const pb::FieldDescriptor* input, const pb::FieldDescriptor* output) {
   PAWL_CHECK(input != nullptr && output != nullptr);
   return [input, output](Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
-    submit_call(gateway, context, wire::read_call(wrap<v1::Step>(input, std::move(request))),
+    submit_call(gateway, context, read_client_call(wrap<v1::Step>(input, std::move(request))),
                 std::move(respond), [output](const machine::Answer& answer) {
                   v1::StepResult result;
                   wire::write_answer(answer, result);
@@ -118,7 +119,7 @@ UnaryHandler call_handler(const pb::FieldDescriptor* input, const pb::FieldDescr
   return [input, output](Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
     auto call = wrap<v1::Call>(input, std::move(request));
     const wire::ApiCall kind = *wire::kind_of(call);
-    submit_call(gateway, context, wire::read_call(std::move(call)), std::move(respond),
+    submit_call(gateway, context, read_client_call(std::move(call)), std::move(respond),
                 [kind, output](const machine::Answer& answer) {
                   v1::Answer result;
                   wire::write_answer(kind, answer, result);
@@ -140,7 +141,7 @@ UnaryHandler order_handler(const Message* reply) {
 }
 
 void serve_txn(Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
-  submit_call(gateway, context, wire::read_call(std::move(static_cast<v1::TxnRequest&>(*request))),
+  submit_call(gateway, context, read_client_call(std::move(static_cast<v1::TxnRequest&>(*request))),
               std::move(respond), [](const machine::Answer& answer) -> MessagePtr {
                 const auto* transacted = std::get_if<machine::Transacted>(&answer);
                 if (transacted == nullptr) return nullptr;

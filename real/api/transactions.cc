@@ -5,6 +5,7 @@
 #include "core/client/request_key.h"
 #include "core/wire/store_api.h"
 #include "core/wire/transactions.pb.h"
+#include "real/api/client_call.h"
 #include "real/api/transaction_token.h"
 #include "real/base/clock.h"
 #include "real/base/random_choices.h"
@@ -126,7 +127,7 @@ void serve_execute(Gateway& gateway, const CallContext& context, MessagePtr mess
   if (!transaction) return;
   v1::TxnRequest steps;
   steps.mutable_steps()->Swap(request.mutable_steps());
-  auto ask = wire::read_call(std::move(steps));
+  auto ask = read_client_call(std::move(steps));
   if (!ask) return port->fail({ErrorCode::InvalidArgument, ask.error().detail});
   if (!port->is_allowed(ask->content)) return;
   auto& parsed = std::get<machine::Transaction>(std::get<machine::Request>(ask->content).operation);

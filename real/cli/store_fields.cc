@@ -10,6 +10,8 @@
 #include <cstring>
 #include <utility>
 
+#include "real/base/unix_seconds.h"
+
 namespace pawl::real::cli {
 namespace {
 
@@ -28,6 +30,10 @@ std::expected<std::int64_t, std::string> parse_time(std::string_view what, const
   absl::Time time;
   if (absl::ParseTime(absl::RFC3339_full, text, &time, nullptr) && time != absl::InfiniteFuture())
     count = (time - absl::UnixEpoch()) / unit;
+  if (looks_like_seconds(static_cast<std::uint64_t>(count)))
+    return expected_form(what, text,
+                         fmt::format("{} since 1970, not seconds, or a time as in 2030-01-31T12:00:00Z",
+                                     unit == absl::Milliseconds(1) ? "milliseconds" : "microseconds"));
   if (count > 0) return count;
   return expected_form(what, text, "a time after 1970, as a number or as in 2030-01-31T12:00:00Z");
 }

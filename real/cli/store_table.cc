@@ -195,7 +195,9 @@ std::string store_help(const StoreSyntax& syntax) {
   text += "\n";
   if (text.contains(" PATH")) text += "PATH is a file, or - for standard input.\n";
   if (text.contains(" DURATION")) text += "DURATION has a unit, as in 500ms, 10s, 1h30m or 7d.\n";
-  if (text.contains(" TIME")) text += "TIME is a number, or RFC 3339 as in 2030-01-31T12:00:00Z.\n";
+  if (text.contains(" TIME"))
+    text += fmt::format("TIME is {} since 1970, or RFC 3339 as in 2030-01-31T12:00:00Z.\n",
+                        text.contains("--expire-at TIME") ? "milliseconds" : "microseconds");
   return text +
          "Write -- before arguments that start with a dash. Global options: --endpoints, --format, "
          "--timeout.\n";

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/wire/pawl.pb.h"
+#include "real/api/client_call.h"
 #include "real/edges/grpc/status.h"
 
 namespace pawl::real::api {
@@ -128,7 +129,7 @@ class BatchStreams::Stream {
       return refuse(id,
                     {ErrorCode::Overloaded, "this node's client buffers are full: retry the listing later"});
     const auto kind = wire::kind_of(call);
-    auto ask = wire::read_call(std::move(call));
+    auto ask = api::read_client_call(std::move(call));
     if (!kind || !ask)
       return refuse(id, {ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail});
     has_listing_ = has_listing_ || is_listing(*kind);

@@ -68,6 +68,16 @@ OrRefusal<void> bind_body(const Route& route, std::string body, Encoding encodin
   return {};
 }
 
+/// Text such as app/mode is valid base64, so a forgotten `encoding` would otherwise name another key.
+OrRefusal<void> refuse_binary_keys(const api::Message& body) {
+  const FieldDescriptor* field = find_binary_key(body);
+  if (field == nullptr) return {};
+  return refuse(400,
+                fmt::format("read as base64, the body's '{}' is not text: add ?encoding=text if keys and "
+                            "values are plain text, or ?encoding=base64 if this binary key is meant",
+                            field->name()));
+}
+
 OrRefusal<void> bind_path(const Route& route, std::string_view path, api::Message& message) {
   if (route.path_field == nullptr) return {};
   path.remove_prefix(route.prefix.size());
@@ -185,8 +195,12 @@ OrRefusal<BoundRequest> bind_request(const Route& route, const HttpRequest& requ
 
   auto parameters = parse_query(request.query);
   if (!parameters) return std::unexpected(std::move(parameters.error()));
+  // The client libraries always send base64, with these headers. Tools and browsers label a body.
+  const bool knows_encoding =
+      parameters->contains("encoding") || (accept == "application/json" && !request.header("content-type"));
   auto result = take_encoding(*parameters, bound.presentation);
   if (result) result = bind_body(route, std::move(body), bound.presentation.encoding, message);
+  if (result && !knows_encoding) result = refuse_binary_keys(message);
   if (result) result = bind_path(route, request.path, message);
   for (auto& [name, value] : *parameters)
     if (result) result = bind_parameter(route, name, std::move(value), bound);

@@ -1,11 +1,15 @@
 #include "real/edges/rest/encoding.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "core/wire/utf8.h"
 
 namespace pawl::real::rest {
 namespace {
@@ -123,7 +127,42 @@ class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
   std::string error_;
 };
 
+bool is_binary_key(const google::protobuf::FieldDescriptor& field, std::string_view bytes) {
+  const std::string_view name = field.name();
+  const bool is_bound = name == "start" || name == "end";
+  if (!is_bound && name != "key" && name != "keys" && name != "prefix") return false;
+  // These make a bound lie just after a key, or after all keys with a prefix.
+  while (is_bound && (bytes.ends_with('\0') || bytes.ends_with('\xFF'))) bytes.remove_suffix(1);
+  const auto is_control = [](unsigned char it) {
+    return absl::ascii_iscntrl(it) && !absl::ascii_isspace(it);
+  };
+  return std::ranges::any_of(bytes, is_control) || wire::to_utf8(bytes) != bytes;
+}
+
 }  // namespace
+
+const google::protobuf::FieldDescriptor* find_binary_key(const google::protobuf::Message& message) {
+  using Field = google::protobuf::FieldDescriptor;
+  const google::protobuf::Reflection& reflection = *message.GetReflection();
+  std::vector<const Field*> fields;
+  reflection.ListFields(message, &fields);
+  for (const Field* field : fields) {
+    const bool is_list = field->is_repeated();
+    for (int i = 0; i < (is_list ? reflection.FieldSize(message, field) : 1); ++i) {
+      if (field->type() == Field::TYPE_MESSAGE) {
+        const Field* found = find_binary_key(is_list ? reflection.GetRepeatedMessage(message, field, i)
+                                                     : reflection.GetMessage(message, field));
+        if (found != nullptr) return found;
+      } else if (field->type() == Field::TYPE_BYTES) {
+        std::string unused;
+        const std::string& bytes = is_list ? reflection.GetRepeatedStringReference(message, field, i, &unused)
+                                           : reflection.GetStringReference(message, field, &unused);
+        if (is_binary_key(*field, bytes)) return field;
+      }
+    }
+  }
+  return nullptr;
+}
 
 std::expected<std::string, std::string> to_protobuf_json(const std::string& json,
                                                          const google::protobuf::Descriptor& type,

@@ -2,6 +2,7 @@
 // Translates the JSON that clients write into protobuf's JSON mapping.
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
 
 #include <cstdint>
 #include <expected>
@@ -18,5 +19,8 @@ inline constexpr std::string_view kBase64Suffix = "_base64";
 std::expected<std::string, std::string> to_protobuf_json(const std::string& json,
                                                          const google::protobuf::Descriptor& type,
                                                          Encoding encoding);
+
+/// The first field that holds a key, a prefix or a bound of a range that is not text, or null.
+const google::protobuf::FieldDescriptor* find_binary_key(const google::protobuf::Message& message);
 
 }  // namespace pawl::real::rest
