@@ -9,6 +9,7 @@
 #include "core/base/version.h"
 #include "real/base/defaults.h"
 #include "real/grpc/client_tls.h"
+#include "real/grpc/credentials.h"
 
 namespace pawl::bench {
 namespace {
@@ -101,7 +102,8 @@ std::expected<LoadOptions, LoadStop> read_load_options(int argc, const char* con
   app.add_flag("--json", options.json, "print the result as one JSON object");
   add_lock_options(app, options);
   real::tls::Files tls;
-  real::api::declare_tls_flags(app, tls);
+  bool is_insecure = false;
+  real::api::declare_tls_flags(app, tls, is_insecure);
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
@@ -119,6 +121,9 @@ std::expected<LoadOptions, LoadStop> read_load_options(int argc, const char* con
   for (std::string endpoint; std::getline(parts, endpoint, ',');) options.endpoints.push_back(endpoint);
   if (options.endpoints.empty())
     return std::unexpected(LoadStop{.exit_code = 64, .text = "--endpoints is empty"});
+  if (is_insecure) real::api::allow_cleartext();
+  if (const auto safe = real::api::check_login(options.endpoints); !safe)
+    return std::unexpected(LoadStop{.exit_code = 64, .text = safe.error()});
   options.mix = *parsed;
   options.keys = keys == "on" ? Keys::On : Keys::Off;
   options.time = {static_cast<std::int64_t>(time_s * 1e9)};

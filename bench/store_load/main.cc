@@ -8,6 +8,7 @@
 
 #include "bench/store_load/workloads.h"
 #include "real/grpc/client_tls.h"
+#include "real/grpc/credentials.h"
 #include "real/grpc/plain_mutexes.h"
 
 void pawl::bench::abort_load(const std::string& reason) {
@@ -43,6 +44,7 @@ int main(int argc, char** argv) try {
   pawl::real::api::use_plain_mutexes();
   if (system != "etcd")
     if (const auto secured = pawl::real::api::configure_client_tls({}); !secured) abort_load(secured.error());
+  if (const auto safe = pawl::real::api::check_login(endpoints); !safe) abort_load(safe.error());
   const auto client = system == "etcd" ? make_etcd_client(endpoints)
                                        : make_pawl_client(endpoints, system == "pawl-exchange", ephemeral);
   const Measurement result = run_workload(*client, workload);

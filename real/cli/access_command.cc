@@ -14,6 +14,8 @@
 #include "real/cli/output.h"
 #include "real/cli/render.h"
 #include "real/clients/cpp/internal/transport.h"
+#include "real/grpc/channel.h"
+#include "real/grpc/credentials.h"
 #include "real/grpc/program_session.h"
 
 namespace pawl::real::cli {
@@ -185,6 +187,11 @@ std::expected<Command, std::string> parse_access_command(std::span<const std::st
 }
 
 std::expected<int, Error> run_access_command(const Flags& flags, const AccessCommand& command) {
+  if (const auto safe = api::check_cleartext(flags.endpoints);
+      !safe && command.needs_password && !api::channel_tls()) {
+    write_error(fmt::format("pawl: {}\n", safe.error()));
+    return kExitUsage;
+  }
   const auto request = new_message(command.method->input_type());
   if (const auto filled = fill_access_request(command, *request); !filled) {
     write_error(fmt::format("pawl: {}\n", filled.error()));

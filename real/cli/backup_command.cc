@@ -17,6 +17,7 @@
 #include "real/cli/server_stream.h"
 #include "real/cli/signal_handlers.h"
 #include "real/cli/status.h"
+#include "real/grpc/credentials.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -86,7 +87,8 @@ std::expected<BackupPlan, Failure> plan_backup(const Flags& flags, std::size_t a
   if (auto plan = assign_groups(nodes, cluster)) return plan;
   std::vector<std::string> others;
   for (const v1::Member& it : cluster.members())
-    if (!it.grpc_address().empty() && std::ranges::count(flags.endpoints, it.grpc_address()) == 0)
+    if (!it.grpc_address().empty() && std::ranges::count(flags.endpoints, it.grpc_address()) == 0 &&
+        api::check_login({it.grpc_address()}))
       others.push_back(it.grpc_address());
   if (!others.empty()) std::ranges::move(ask_status(others, timeout, request), std::back_inserter(nodes));
   return assign_groups(nodes, cluster);

@@ -59,6 +59,7 @@ struct Arguments {
   bool create = false;
   bool in_memory = false;
   bool force = false;
+  bool yes = false;
   /// What stands behind --.
   std::vector<std::string> program;
 };
@@ -91,6 +92,10 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     }
     if (word == "--force" && usage.verb == Verb::Init) {
       sorted.force = true;
+      continue;
+    }
+    if (word == "--yes" && usage.verb == Verb::Delete) {
+      sorted.yes = true;
       continue;
     }
     if (word == "--clock" && usage.verb == Verb::Create) {
@@ -313,6 +318,7 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
   }
   if (arguments->initial && !arguments->create) return wrong("--initial requires --create");
   command.creates = arguments->create;
+  command.is_confirmed = arguments->yes;
   if (auto read = read_number("--initial", arguments->initial, command.initial); !read)
     return std::unexpected(read.error());
   if (usage->verb == Verb::Lock || usage->verb == Verb::ExtendLock || usage->verb == Verb::Unlock) {

@@ -113,6 +113,8 @@ struct Command {
   RemoteCommands remote{};
   /// For standard error: how words that may have been meant otherwise were read.
   std::vector<std::string> notes{};
+  /// Delete: --yes.
+  bool is_confirmed = false;
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kGlobalOptions =
     "--endpoints --format --timeout --user --password-file --token-file --tls-ca --tls-cert --tls-key "
-    "--keep-going --help ";
+    "--insecure --keep-going --help ";
 
 /// The second words of `stream read` and the like, and the lower-case words in a usage such as `add ID`.
 std::vector<std::string> subcommands_of(const std::string& command) {

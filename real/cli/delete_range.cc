@@ -1,37 +1,16 @@
 #include "real/cli/delete_range.h"
 
-#include <absl/strings/ascii.h>
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <string>
 #include <utility>
 
+#include "real/cli/confirmation.h"
 #include "real/cli/output.h"
 #include "real/cli/store_command.h"
 #include "real/cli/store_render.h"
 
 namespace pawl::real::cli {
-namespace {
-
-/// A background job cannot read the answer, and nobody would see a redirected question.
-bool can_ask_user() {
-  return ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0 &&
-         ::tcgetpgrp(STDIN_FILENO) == ::getpgrp();
-}
-
-/// Reads byte by byte, so that a shell's later commands stay in its input.
-bool user_agrees(std::string_view question) {
-  write_error(fmt::format("{} [y/N] ", question));
-  std::string answer;
-  for (char next = 0; next != '\n'; answer += next)
-    if (::read(STDIN_FILENO, &next, 1) != 1) return false;
-  absl::StripAsciiWhitespace(&answer);
-  absl::AsciiStrToLower(&answer);
-  return answer == "y" || answer == "yes";
-}
-
-}  // namespace
 
 std::expected<int, Error> run_delete_range(api::Session& session, const Flags& flags,
                                            const Command& command) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "real/grpc/credentials.h"
+
 namespace pawl::real::cli {
 namespace {
 
@@ -56,7 +58,8 @@ void Discovery::learn_addresses(const std::vector<NodeAnswer>& answers) {
 std::vector<Route> Discovery::direct_routes(const std::vector<NodeAnswer>& answers) const {
   std::vector<Route> routes;
   for (const auto& [member, address] : advertised_)
-    if (!has_responded(answers, member) && std::ranges::count(endpoints_, address) == 0)
+    if (!has_responded(answers, member) && std::ranges::count(endpoints_, address) == 0 &&
+        api::check_login({address}))
       routes.push_back({address});
   return routes;
 }

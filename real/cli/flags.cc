@@ -46,6 +46,7 @@ struct Raw {
   bool has_list = false;
   bool cycle = false;
   bool keeps_going = false;
+  bool is_insecure = false;
   std::vector<std::string> words;
 };
 
@@ -103,7 +104,7 @@ void declare(CLI::App& app, Raw& raw) {
   app.add_option("--timeout", raw.timeout, "timeout per command, including retries, as in 500ms or 2m")
       ->type_name("DURATION")
       ->capture_default_str();
-  api::declare_tls_flags(app, raw.tls);
+  api::declare_tls_flags(app, raw.tls, raw.is_insecure);
   app.add_option("--create-sequence", raw.create, "create this sequence");
   app.add_option("--initial-value", raw.initial,
                  "initial value of a new sequence; the first value is initial + increment [0]");
@@ -228,6 +229,7 @@ std::expected<Flags, Failure> check(const Raw& raw) {
   }
   flags.login = raw.login;
   flags.tls = raw.tls;
+  flags.is_insecure = raw.is_insecure;
   flags.command = *std::move(command);
   return flags;
 }
@@ -260,7 +262,7 @@ std::vector<std::string> in_reading_order(std::span<const char* const> words,
 }  // namespace
 
 std::size_t word_count_of_free_flag(std::string_view word) {
-  if (word == "--help" || word == "-h" || word == "--keep-going") return 1;
+  if (word == "--help" || word == "-h" || word == "--keep-going" || word == "--insecure") return 1;
   const std::size_t equals = word.find('=');
   const std::string_view name = word.substr(0, equals);
   const bool is_login = name == "--user" || name == "--password-file" || name == "--token-file";

@@ -30,6 +30,8 @@ struct Flags {
   tls::Files tls{};
   /// An endpoint was written with https://.
   bool needs_tls = false;
+  /// Secrets may travel in the clear beyond loopback.
+  bool is_insecure = false;
 };
 
 /// How many words the flag `word` takes if it may stand anywhere, also behind a command of the shell's form;

@@ -18,6 +18,7 @@
 #include "real/cli/supervisor.h"
 #include "real/grpc/channel.h"
 #include "real/grpc/client_tls.h"
+#include "real/grpc/credentials.h"
 
 int main(int argc, char** argv) {
   using namespace pawl::real::cli;
@@ -54,6 +55,11 @@ int main(int argc, char** argv) {
   }
   if (flags->needs_tls && !pawl::real::api::channel_tls()) {
     write_error("pawl: an https:// endpoint needs the cluster's CA certificate: pass --tls-ca FILE\n");
+    return pawl::real::kExitUsage;
+  }
+  if (flags->is_insecure) pawl::real::api::allow_cleartext();
+  if (const auto safe = pawl::real::api::check_login(flags->endpoints); !safe) {
+    write_error(fmt::format("pawl: {}\n", safe.error()));
     return pawl::real::kExitUsage;
   }
   Runner runner(*flags);

@@ -22,6 +22,7 @@
 #include "real/cli/backup_command.h"
 #include "real/cli/backup_export.h"
 #include "real/cli/cluster_export.h"
+#include "real/cli/confirmation.h"
 #include "real/cli/delete_range.h"
 #include "real/cli/etcd/command.h"
 #include "real/cli/groups.h"
@@ -154,6 +155,14 @@ int Runner::dispatch(const Command& command) {
     case Verb::Lock:
     case Verb::ExtendLock:
     case Verb::Unlock: return run_lock(command);
+    case Verb::Delete:
+      if (command.is_confirmed) break;
+      if (const auto confirmed = confirm_sequence_deletion(session_, command.name, flags_.timeout);
+          !confirmed) {
+        if (transaction_) transaction_->abort();
+        return print(command, std::unexpected(confirmed.error()));
+      }
+      break;
     default: break;
   }
   const client::Content content = content_of(command, session_);

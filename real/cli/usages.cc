@@ -50,8 +50,9 @@ constexpr std::array<Usage, 43> kUsages{{
     {Verb::Timestamp, "timestamp", "[NAME [IDEMPOTENCY-KEY]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
     {Verb::Get, "get-sequence", "NAME", "show a sequence"},
-    {Verb::Delete, "delete-sequence", "NAME [IDEMPOTENCY-KEY] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "delete a sequence"},
+    {Verb::Delete, "delete-sequence",
+     "NAME [IDEMPOTENCY-KEY] [--yes] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+     "delete a sequence; on a terminal, asks first if it has issued numbers, unless --yes is given"},
     {Verb::Alter, "alter-sequence",
      "NAME [--restart N] [--increment N] [--min N] [--max N] [--cycle] [--no-cycle] [--guard LOCK:TOKEN] "
      "[--idempotency-key TEXT]",

@@ -11,7 +11,7 @@
 namespace pawl::real::api {
 
 /// `app` is a CLI::App.
-void declare_tls_flags(auto& app, tls::Files& files) {
+void declare_tls_flags(auto& app, tls::Files& files, bool& is_insecure) {
   // An unset shell variable must not turn TLS off.
   const auto not_empty = [](const std::string& path) {
     return std::string(path.empty() ? "the path is empty" : "");
@@ -23,6 +23,8 @@ void declare_tls_flags(auto& app, tls::Files& files) {
       ->check(not_empty);
   app.add_option("--tls-key", files.key, "private key of the client certificate; also read from PAWL_TLS_KEY")
       ->check(not_empty);
+  app.add_flag("--insecure", is_insecure,
+               "send passwords and tokens without TLS beyond loopback; also set by PAWL_INSECURE=1");
 }
 
 /// Applies to all channels that the process creates afterwards. The environment fills in empty paths.

@@ -5,6 +5,9 @@
 #include <cstdlib>
 #include <utility>
 
+#include "core/base/address.h"
+#include "real/grpc/channel.h"
+
 namespace pawl::real::api {
 namespace {
 
@@ -31,7 +34,30 @@ ChangingLogin& changing_login() {
   return login;
 }
 
+bool& allows_cleartext() {
+  static bool allows = environment_text("PAWL_INSECURE") == "1";
+  return allows;
+}
+
 }  // namespace
+
+void allow_cleartext() { allows_cleartext() = true; }
+bool is_cleartext_allowed() { return allows_cleartext(); }
+
+std::expected<void, std::string> check_cleartext(const std::vector<std::string>& addresses) {
+  if (allows_cleartext()) return {};
+  for (const std::string& address : addresses)
+    if (const auto parsed = parse_address(address); !parsed || !is_loopback(*parsed))
+      return std::unexpected("the password or token would go to " + address +
+                             " in the clear: use TLS, or on a trusted network pass --insecure (or set "
+                             "PAWL_INSECURE=1)");
+  return {};
+}
+
+std::expected<void, std::string> check_login(const std::vector<std::string>& addresses) {
+  if (process_authorization().empty() || channel_tls()) return {};
+  return check_cleartext(addresses);
+}
 
 std::string environment_text(const char* name) {
   const char* value = std::getenv(name);

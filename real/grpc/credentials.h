@@ -3,9 +3,11 @@
 
 #include <grpcpp/client_context.h>
 
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace pawl::real::api {
 
@@ -23,6 +25,14 @@ std::optional<std::string> reread_authorization();
 /// Empty without a login.
 const std::string& authorization_header();
 void add_credentials(grpc::ClientContext& context);
+
+/// Stands for --insecure, as PAWL_INSECURE=1 does. Call before any thread makes calls.
+void allow_cleartext();
+bool is_cleartext_allowed();
+/// Refuses a "host:port" beyond loopback as the destination of a secret without TLS, unless that is allowed.
+std::expected<void, std::string> check_cleartext(const std::vector<std::string>& addresses);
+/// Refuses an address to which the login of the process would travel in the clear.
+std::expected<void, std::string> check_login(const std::vector<std::string>& addresses);
 
 /// Empty if the variable is not set.
 std::string environment_text(const char* name);

@@ -13,6 +13,7 @@ std::shared_ptr<client::Endpoints> make_endpoints(const std::vector<std::string>
   use_plain_mutexes();
   ClientOptions options{
       .endpoints = addresses, .ordered_endpoints = true, .log = [](ClientLogLevel, const std::string&) {}};
+  options.insecure = is_cleartext_allowed();
   client::Credentials credentials{.pem = {}, .authorization = authorization_header()};
   if (const auto context = channel_tls()) {
     options.tls.emplace();

@@ -15,6 +15,7 @@
 
 #include "real/cli/login.h"
 #include "real/edges/etcd/proto/cluster.pb.h"
+#include "real/grpc/credentials.h"
 
 namespace pawl::real::cli::etcd_import {
 namespace {
@@ -78,6 +79,8 @@ Source::Source(const EtcdCommand& command, Duration timeout)
     : endpoints_(command.endpoints), patience_(timeout), uses_tls_(command.uses_tls), user_(command.user) {
   for (const std::string& endpoint : endpoints_) channels_.push_back(connect_to(endpoint, command));
   if (user_.empty()) return;
+  if (const auto safe = api::check_cleartext(endpoints_); !safe && !uses_tls_)
+    throw Failure{{ErrorCode::InvalidArgument, safe.error()}};
   auto password = read_source_password(command.password_file);
   if (!password) throw Failure{{ErrorCode::InvalidArgument, password.error()}};
   password_ = *std::move(password);

@@ -74,6 +74,11 @@ add_test(NAME large_deletion_campaign COMMAND ${large_deletion_test} Long)
 set_tests_properties(large_deletion_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(large_deletion_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 
+foreach(name mistakes_test cleartext_test)
+  add_test(NAME ${name} COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(${name} PROPERTIES LABELS real TIMEOUT 300 SKIP_RETURN_CODE 77)
+endforeach()
+
 set(ranges_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/ranges_test.py ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME ranges_test COMMAND ${ranges_test} Quick)
 add_test(NAME ranges_campaign COMMAND ${ranges_test} UnderLoad LargeValues Recovery)

@@ -44,10 +44,10 @@ class Direction:
 
 
 class Link:
-    def __init__(self, target):
+    def __init__(self, target, host="127.0.0.1"):
         self.target = target
         self.up, self.down = Direction(), Direction()
-        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.listener = socket.create_server((host, 0))
         self.address = "%s:%d" % self.listener.getsockname()
         self.connection_count = 0
         self.sockets = [self.listener]

@@ -1,0 +1,82 @@
+"""The programs send no secret in the clear beyond loopback, not even to an address that the cluster names.
+
+The test runs in a network namespace of its own, and adds the address REMOTE there.
+"""
+
+import os
+import socket
+import subprocess
+import sys
+import unittest
+
+REMOTE = "192.0.2.1"
+UNSHARE = ["unshare", "--map-root-user", "--net"]
+if __name__ == "__main__" and "PAWL_TEST_IN_NAMESPACE" not in os.environ:
+    setup = f"PATH=$PATH:/usr/sbin:/sbin; ip link set lo up && ip address add {REMOTE}/32 dev lo"
+    if subprocess.run([*UNSHARE, "sh", "-c", setup], capture_output=True).returncode != 0:
+        print("skipped: cannot set up a network namespace")
+        sys.exit(77)
+    os.execvpe("unshare", [*UNSHARE, "sh", "-c", setup + ' && exec "$@"', "sh", sys.executable, "-B", *sys.argv],
+               os.environ | {"PAWL_TEST_IN_NAMESPACE": "1"})
+
+from fixture import BIN, ClusterTest  # noqa: E402
+from link import Link  # noqa: E402
+
+TOKEN = {"PAWL_TOKEN": "secret"}
+
+
+def run(program, line, variables):
+    return subprocess.run([BIN / program, *line.split()], env=os.environ | variables, stdin=subprocess.DEVNULL,
+                          capture_output=True, text=True, timeout=90)
+
+
+class Cleartext(ClusterTest):
+    def test_a_given_address_is_refused_before_any_connection(self):
+        listener = self.enterContext(socket.create_server((REMOTE, 0)))
+        listener.setblocking(False)
+        address = "%s:%d" % listener.getsockname()
+        local = self.start(1).endpoints
+        for program, line, variables in [
+            ("pawl", f"--endpoints {address} get k", TOKEN),
+            ("pawl", f"--endpoints {local},{address} get k", {"PAWL_USER": "app", "PAWL_PASSWORD": "secret"}),
+            ("pawl", f"--endpoints {address} user add app", {"PAWL_NEW_PASSWORD": "secret"}),
+            ("pawl", f"--endpoints {address} user passwd app", {"PAWL_NEW_PASSWORD": "secret"}),
+            ("pawl", f"--endpoints {local} etcd import {address} --source-user app",
+             {"PAWL_SOURCE_PASSWORD": "secret"}),
+            ("pawl-load", f"--endpoints {address}", TOKEN),
+        ]:
+            with self.subTest(line):
+                done = run(program, line, variables)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertRegex(done.stderr, "in the clear.*--insecure")
+                self.assertRaises(BlockingIOError, listener.accept)
+
+    def test_a_learned_address_is_used_only_when_told(self):
+        links = []
+
+        def advertise(cluster):
+            link = Link(cluster.nodes[len(links)].grpc, REMOTE)
+            self.addCleanup(link.close)
+            links.append(link)
+            return ["--advertise-grpc", link.address, "--groups", "1"]
+
+        cluster = self.start(3, advertise)
+        leader = cluster.leader_of("k", 60)
+        follower = next(it for it in cluster.nodes if it is not leader)
+
+        def connections(program, line, variables):
+            before = sum(it.connection_count for it in links)
+            done = run(program, f"--endpoints {follower.grpc} {line}", variables)
+            self.assertEqual(done.returncode, 0, done)
+            return sum(it.connection_count for it in links) - before
+
+        for line in "set k v", "watch k --from-revision 1 --times 1", "member list", f"backup {self.directory()}/b":
+            self.assertEqual(connections("pawl", line, TOKEN), 0, line)
+        load = "--seconds 1 --clients 1 --rate 100"
+        self.assertEqual(connections("pawl-load", load, TOKEN), 0)
+        for line, variables in (f"{load} --insecure", TOKEN), (load, TOKEN | {"PAWL_INSECURE": "1"}), (load, {}):
+            self.assertGreater(connections("pawl-load", line, variables), 0, (line, variables))
+
+
+if __name__ == "__main__":
+    unittest.main()
