@@ -2,12 +2,14 @@
 """Restarts each of three nodes under load behind nginx and behind HAProxy, with the settings of docs/proxies.md.
 
 The clients have no idempotency keys and never retry. Every request must succeed, and the sequence must have no gap.
+Behind the same settings, nodes that drop each request must get no write twice.
 """
 
 import concurrent.futures
 import contextlib
 import functools
 import http.client
+import http.server
 import json
 import re
 import shutil
@@ -154,12 +156,56 @@ def restart_behind(program, programs, folder):
     return f"{sum(map(len, results))} requests, none failed"
 
 
+class DroppingNode(http.server.BaseHTTPRequestHandler):
+    """Passes health checks. Reads any other request, and then closes its connection as a crash would."""
+    protocol_version = "HTTP/1.1"
+
+    def drop(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.path == "/readyz":
+            self.send_response(200)
+            self.send_header("Content-Length", "0")
+            self.end_headers()
+        else:
+            self.server.received.append(self.command)
+            self.close_connection = True
+
+    do_OPTIONS = do_GET = do_PUT = do_DELETE = do_POST = do_PATCH = drop
+
+    def log_message(self, *_):
+        pass
+
+
+def drop_behind(program, folder):
+    """The first node is down, so each write must also get past a refused connection."""
+    received = []
+    with contextlib.ExitStack() as cleanup:
+        addresses = [f"{nodes.LOOPBACK}:{port}" for port in nodes.free_ports(3)]
+        for address in addresses[1:]:
+            server = http.server.ThreadingHTTPServer((nodes.LOOPBACK, int(address.split(":")[1])), DroppingNode)
+            server.received = received
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            cleanup.callback(server.server_close)
+            cleanup.callback(server.shutdown)
+        servers = [dict.fromkeys(("7420", "7423", "7424"), it) for it in addresses]
+        for number, (method, body) in enumerate([("PUT", "v"), ("DELETE", None), ("POST", "{}"), ("PATCH", "{}")]):
+            # A new proxy each time, because nginx avoids a node that has dropped a request.
+            proxy = start_proxy(program, folder / str(number), servers, cleanup)
+            with contextlib.closing(http.client.HTTPConnection(proxy["7424"], timeout=60)) as connection:
+                connection.request(method, "/v1/keys/a", body)
+                status = connection.getresponse().status
+            require((status, received) == (502, [method]), f"{method} got {status}, and the nodes got {received}")
+            received.clear()
+    return "each write arrived once"
+
+
 def main():
     if not (find("nginx") and find("haproxy")):
         print("proxied-restart: skipped: it needs nginx and haproxy; run ci/install campaign")
         return 77
     return campaign.main("proxied-restart", __doc__, lambda programs, _: {
-        it: functools.partial(restart_behind, it, programs) for it in ("nginx", "haproxy")}, jobs=1)
+        **{f"{it}-drops": functools.partial(drop_behind, it) for it in ("nginx", "haproxy")},
+        **{it: functools.partial(restart_behind, it, programs) for it in ("nginx", "haproxy")}}, jobs=1)
 
 
 if __name__ == "__main__":
