@@ -282,7 +282,9 @@ class Contract(Case):
         return " or ".join(sorted(outcomes))
 
     def block_that_has_seen_its_loss(self):
-        return self.end_of_a_block(self.name, SHORT_LEASE_MS, lambda block: {"stopping": True} in block.events)
+        asked = self.end_of_a_block(self.name + "asked", SHORT_LEASE_MS, lambda it: {"stopping": True} in it.events)
+        refused = self.end_of_a_block(self.name + "refused", 10 * LEASE_MS, bool, action="write")
+        return " or ".join(sorted({asked, refused}))
 
     def login_in_the_clear(self):
         if subprocess.run([*NO_NETWORK, "true"], capture_output=True).returncode != 0:

@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <atomic>
 #include <exception>
 #include <tuple>
 #include <utility>
@@ -13,11 +12,18 @@
 namespace pawl {
 
 struct ScopedLock::Holding : client::LockKeeper {
-  using LockKeeper::LockKeeper;
+  Holding(std::shared_ptr<client::Transport> owner, const client::LockGrant& granted)
+      : LockKeeper(std::move(owner), granted, Loss::Early),
+        witness{.guard = {granted.lock.name, granted.lock.token}, .lost = lost()} {
+    transport().loss_witnesses().add(witness);
+  }
+  Holding(const Holding&) = delete;
+  Holding& operator=(const Holding&) = delete;
+  ~Holding() { transport().loss_witnesses().remove(witness); }
 
   pid_t process = ::getpid();
-  /// The application has learned that the lock is no longer held, or has released it.
-  std::atomic<bool> is_end_known = false;
+  /// An explicit release counts too, because it returns its result.
+  client::LossWitness witness;
 };
 
 ScopedLock::ScopedLock(std::unique_ptr<Holding> holding) : holding_(std::move(holding)) {}
@@ -35,7 +41,7 @@ ScopedLock::~ScopedLock() noexcept(false) {
   if (!holding_) return;
   const bool was_held = holding_->is_held();
   holding_->leave();
-  if (holding_->is_end_known || std::uncaught_exceptions() > 0) return;
+  if (holding_->witness.has_seen || std::uncaught_exceptions() > 0) return;
   if (was_held && !holding_->lost().stop_requested()) return;
   throw std::bad_expected_access<ClientError>(
       {.code = ErrorCode::Fenced,
@@ -46,14 +52,14 @@ std::uint64_t ScopedLock::token() const { return holding_->grant().lock.token; }
 machine::Guard ScopedLock::guard() const { return {holding_->grant().lock.name, token()}; }
 
 std::stop_token ScopedLock::lost() const {
-  if (holding_->lost().stop_requested()) holding_->is_end_known = true;
+  if (holding_->lost().stop_requested()) holding_->witness.has_seen = true;
   return holding_->lost();
 }
 
 bool ScopedLock::is_held() const {
   if (!holding_) return false;
   const bool is_held = holding_->is_held();
-  if (!is_held) holding_->is_end_known = true;
+  if (!is_held) holding_->witness.has_seen = true;
   return is_held;
 }
 
@@ -72,7 +78,7 @@ ClientResult<void> ScopedLock::proclaim(std::string owner, const CallOptions& op
 }
 
 ClientResult<void> ScopedLock::release(const CallOptions& options) {
-  holding_->is_end_known = true;
+  holding_->witness.has_seen = true;
   return holding_->release(holding_->transport().policy(options));
 }
 
@@ -94,8 +100,7 @@ ClientResult<ScopedLock> Client::lock(std::string name, const LockOptions& setti
   if (!options.timeout) policy.deadline = policy.deadline + wait;
   const auto grant = client::acquire_lock(*transport_, {std::move(request), wait}, policy);
   if (!grant) return std::unexpected(grant.error());
-  return ScopedLock(
-      std::make_unique<ScopedLock::Holding>(transport_, *grant, client::LockKeeper::Loss::Early));
+  return ScopedLock(std::make_unique<ScopedLock::Holding>(transport_, *grant));
 }
 
 }  // namespace pawl

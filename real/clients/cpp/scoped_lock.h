@@ -34,8 +34,9 @@ class ScopedLock {
   /// In a forked child it does nothing.
   ///
   /// If the lock was lost, this throws std::bad_expected_access<ClientError> with Fenced, as value() would.
-  /// It does not if another exception is in flight, after release(), or if is_held() or lost() was called
-  /// after the loss. So call release() on a lock whose owner must not throw, such as a smart pointer.
+  /// It does not if another exception is in flight, after release(), if is_held() or lost() was called
+  /// after the loss, or if guard() or lost() has made a call fail. So call release() on a lock whose owner
+  /// must not throw, such as a smart pointer.
   ~ScopedLock() noexcept(false);
 
   /// The fencing token, which is larger than that of every earlier holder.

@@ -42,6 +42,11 @@ public sealed partial class PawlClient
         {
             return await Send().ConfigureAwait(false);
         }
+        catch (PawlException error) when (error.Code == PawlErrorCode.Fenced && options.Guard is { } guard)
+        {
+            PawlLock.NoteRefusal(guard, error);
+            throw;
+        }
         catch (PawlException error) when (key is { IsGenerated: true } && error.IsMisdatedKey)
         {
             // A new key is safe only if the old one cannot have taken effect.

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Pawl.Client;
 
 /// <summary>
@@ -5,7 +7,11 @@ namespace Pawl.Client;
 /// </summary>
 public sealed class PawlLock : IAsyncDisposable
 {
+    /// <summary>The guards for which a write was refused, so that the application knows of their loss.</summary>
+    private static readonly ConditionalWeakTable<PawlGuard, PawlException> Refusals = [];
+
     private readonly LockClaim claim;
+    private readonly PawlGuard guard;
     private readonly LockKeeper? keeper;
     private readonly PawlLock? session;
     /// <summary>The application has learned that the lock is no longer held, or has disposed it.</summary>
@@ -14,6 +20,7 @@ public sealed class PawlLock : IAsyncDisposable
     internal PawlLock(PawlClient client, LockClaim claim, Deadline? lease, PawlLock? session)
     {
         (this.claim, this.session) = (claim, session);
+        guard = new(claim.Name, claim.Token);
         if (lease is not null) keeper = new(client, claim, lease, session?.keeper);
     }
 
@@ -38,11 +45,11 @@ public sealed class PawlLock : IAsyncDisposable
     }
 
     /// <summary>Larger than the token of every earlier grant. Throws if the lock was not acquired.</summary>
-    public ulong FencingToken =>
-        IsAcquired ? claim.Token : throw new InvalidOperationException($"The lock {Name} was not acquired.");
+    public ulong FencingToken => Guard.Token;
 
     /// <summary>Identifies this grant, to guard a write or to own a key.</summary>
-    public PawlGuard Guard => new(Name, FencingToken);
+    public PawlGuard Guard =>
+        IsAcquired ? guard : throw new InvalidOperationException($"The lock {Name} was not acquired.");
 
     /// <summary>
     /// Canceled when the lock was broken, when only a tenth of the lease is left, when the session or the client
@@ -76,12 +83,13 @@ public sealed class PawlLock : IAsyncDisposable
     /// after it, in the background.
     /// </summary>
     /// <exception cref="PawlException">
-    /// Fenced, if the lock was lost and the application has read neither IsHeld nor Lost since then.
+    /// Fenced, if the lock was lost and the application has not seen that: in IsHeld, in Lost, or as a refused
+    /// guarded write.
     /// </exception>
     public async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        var wasKnown = isEndKnown;
+        var wasKnown = isEndKnown || Refusals.TryGetValue(guard, out _);
         isEndKnown = true;
         await Release().ConfigureAwait(false);
         if (!wasKnown && keeper is { WasLost: true })
@@ -94,6 +102,12 @@ public sealed class PawlLock : IAsyncDisposable
     {
         if (keeper is not null) await keeper.Release().ConfigureAwait(false);
         GC.KeepAlive(session);
+    }
+
+    /// <summary>A key's session can cause Fenced too, but the message then names another lock.</summary>
+    internal static void NoteRefusal(PawlGuard guard, PawlException error)
+    {
+        if (error.Message.Contains($"lock {guard.Lock} is ", StringComparison.Ordinal)) Refusals.TryAdd(guard, error);
     }
 
     internal bool BeginWork() => keeper?.BeginWork() ?? false;

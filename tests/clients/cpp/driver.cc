@@ -333,10 +333,13 @@ class Handler {
       }
       std::_Exit(0);
     }
+    const std::string action = in_.value("action", "");
     const std::stop_callback on_loss(lock.lost(), [&] {
-      if (in_.value("action", "") != "blind") emit({{"id", id}, {"event", {{"stopping", !lock.is_held()}}}});
+      if (action != "blind" && action != "write")
+        emit({{"id", id}, {"event", {{"stopping", !lock.is_held()}}}});
     });
     while (!std::filesystem::exists(in_.value("until_file", ""))) std::this_thread::sleep_for(Millis(20));
+    if (action == "write") (void)client_.set(name_, "", {.guard = lock.guard()});
     return Json::object();
   }
 

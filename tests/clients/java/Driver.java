@@ -374,13 +374,17 @@ public final class Driver {
         }
         for (boolean isTold = false; !Files.exists(Path.of(text("until_file"))); LockSupport.parkNanos(20_000_000)) {
             boolean mustStop = text("kind").equals("lead") ? Thread.interrupted()
-                : !text("action").equals("blind") && !lock.isHeld();
+                : !text("action").matches("blind|write") && !lock.isHeld();
             if (mustStop && !isTold) {
                 isTold = true;
                 event("stopping", true);
             }
         }
-        return null;
+        try {
+            return text("action").equals("write") ? client.withGuard(lock).set(text("name"), "") : null;
+        } catch (PawlException refused) {
+            return null;
+        }
     }
 
     private void mirror() throws ExecutionException, InterruptedException {

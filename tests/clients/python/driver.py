@@ -173,6 +173,7 @@ async def lead(client, request, cancel):
 async def scope(client, request):
     action, name, lease = request.get("action"), request["name"], request["lease_ms"] / 1000
     entered, told = threading.Event(), threading.Event()
+    looks = action not in ("blind", "write")
 
     def begin(lock):
         send(request, event={"entered": text(lock.token)})
@@ -189,12 +190,18 @@ async def scope(client, request):
             send(request, event={"stopping": True})
         return not os.path.exists(request["until_file"])
 
+    def write_under(lock):
+        return client.with_options(guard=lock.guard).set(name, "")
+
     def blocking(lock):
         begin(lock)
         if action == "close":
             client.close()
-        while goes_on(action != "blind" and lock.lost.is_set()):
+        while goes_on(looks and lock.lost.is_set()):
             time.sleep(0.02)
+        if action == "write":
+            with contextlib.suppress(pawl.FencedError):
+                write_under(lock)
 
     async def awaitable(lock):
         begin(lock)
@@ -202,11 +209,14 @@ async def scope(client, request):
         if action == "close":
             with contextlib.suppress(asyncio.CancelledError):
                 await client.close()
-        while goes_on(is_cancelled or action != "blind" and lock.lost.is_set()):
+        while goes_on(is_cancelled or looks and lock.lost.is_set()):
             try:
                 await asyncio.sleep(0.02)
             except asyncio.CancelledError:
                 is_cancelled = True
+        if action == "write":
+            with contextlib.suppress(pawl.FencedError):
+                await write_under(lock)
 
     def block():
         with client.lock(name, lease=lease) as lock:

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { getEventListeners, once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
-import { PawlClient, text, type wire } from "pawl-client";
+import { setTimeout as sleep } from "node:timers/promises";
+import { PawlClient, text, wire, type Lock } from "pawl-client";
 
 const endpoints = process.argv.slice(2);
 const invalid = { code: "INVALID_ARGUMENT", certainty: "DID_NOT_HAPPEN" };
@@ -165,6 +166,19 @@ withClient("a cursor skips no undelivered event", async (pawl, prefix) => {
     return;
   }
   assert.fail("the watch ended");
+});
+
+withClient("the end of a block does not wrap the error that its lost lock caused", async (pawl, name) => {
+  const run = async (work: (lock: Lock) => Promise<unknown>) => {
+    await using lock = await pawl.locks.acquire(name, { leaseMs: 3_000 });
+    await pawl.call(wire.Locks.method.release, { name, token: lock.token });
+    await work(lock);
+  };
+  await assert.rejects(run(({ guard }) => pawl.keys.set(name, "", { guard })), { code: "FENCED" });
+  await assert.rejects(run(({ signal }) => sleep(60_000, undefined, { signal })), { name: "AbortError" });
+  await assert.rejects(run(async ({ signal }) => {
+    await collect(await pawl.keys.watch({ key: name, signal }));
+  }), { code: "CANCELLED" });
 });
 
 withClient("an allocator recovers from an error", async (pawl, name) => {

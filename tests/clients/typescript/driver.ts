@@ -174,12 +174,13 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
     }
   }, { signal: options.signal, leaseMs }),
   async scope(pawl, { id, name, kind, action, under, until_file: untilFile = "", lease_ms: leaseMs }, options) {
-    const work = async (signal: AbortSignal, { token }: Lock) => {
+    const work = async (signal: AbortSignal, { token, guard }: Lock) => {
       write({ id, event: { entered: token } });
       const report = () => write({ id, event: { stopping: signal.aborted } });
-      if (action !== "blind") signal.addEventListener("abort", report);
+      if (action !== "blind" && action !== "write") signal.addEventListener("abort", report);
       if (action === "close") await pawl.close();
       while (!existsSync(untilFile)) await sleep(20);
+      if (action === "write") await pawl.keys.set(name, "", { guard }).catch(() => undefined);
     };
     const fields = { signal: options.signal, leaseMs, guard: guardOf(under) };
     if (kind === "lead") return pawl.locks.lead(name, work, fields);

@@ -87,8 +87,10 @@ Transport::Transport(Session& session, Duration timeout)
       attempt_timeout_(session.attempt_timeout()) {}
 
 RetryPolicy Transport::policy(const CallOptions& options) const {
-  return {now() + (options.timeout ? duration_of(*options.timeout) : timeout_), attempt_timeout_,
-          options.stop};
+  return {.deadline = now() + (options.timeout ? duration_of(*options.timeout) : timeout_),
+          .attempt_timeout = attempt_timeout_,
+          .stop = options.stop,
+          .guard = options.guard};
 }
 
 bool Transport::may_redate(const ClientError& error, RetryPolicy policy) {
@@ -163,7 +165,9 @@ ClientResult<machine::Answer> Transport::run(Call call, Method method, const Ret
   if (auto valid = check_encoding(method.request); !valid) return Failure(std::move(valid).error());
   Session session(endpoints_, Routing::Sticky, policy.attempt_timeout);
   MethodCall carrier(*endpoints_, session.queue(), std::move(method));
-  return run_call(session, std::move(call), &carrier, policy);
+  auto answer = run_call(session, std::move(call), &carrier, policy);
+  if (!answer) loss_witnesses_.note(answer.error(), policy.guard, policy.stop);
+  return answer;
 }
 
 void Transport::pause(Instant until, const std::stop_token& stop) {

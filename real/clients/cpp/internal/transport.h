@@ -9,6 +9,7 @@
 
 #include "real/clients/cpp/internal/background_tasks.h"
 #include "real/clients/cpp/internal/errors.h"
+#include "real/clients/cpp/internal/loss_witnesses.h"
 #include "real/clients/cpp/internal/session.h"
 #include "real/clients/cpp/internal/waiting.h"
 #include "real/clients/cpp/options.h"
@@ -27,6 +28,8 @@ struct RetryPolicy {
   bool refusals_are_recorded = true;
   /// Called regularly with the time that the call has taken so far. It may request a stop.
   std::function<void(Duration waited)> on_wait{};
+  /// The application's, for LossWitnesses.
+  std::optional<machine::Guard> guard{};
 };
 
 /// A new UUIDv7, dated by this machine's clock plus the offset.
@@ -58,6 +61,7 @@ class Transport {
   Transport(Session& session, Duration timeout);
 
   const std::shared_ptr<Endpoints>& endpoints() const { return endpoints_; }
+  LossWitnesses& loss_witnesses() { return loss_witnesses_; }
   /// For a call that begins now.
   RetryPolicy policy(const CallOptions& options) const;
 
@@ -97,6 +101,7 @@ class Transport {
   Duration timeout_;
   Duration attempt_timeout_;
   std::atomic<Duration> clock_offset_{};
+  LossWitnesses loss_witnesses_;
   BackgroundTasks background_;
 };
 

@@ -178,6 +178,9 @@ class Caller:
                 unknown = key.may_have_happened = True
             if transport.has_new_credentials(last, version):
                 continue
+            # A key's session can cause FENCED too, but the message then names another lock.
+            if key and self.guard and last.code == "FENCED" and f"lock {self.guard.lock} is " in last.detail:
+                transport.refused_guards.add(self.guard)
             if last.code not in RETRIED:
                 raise _typed(last, unknown and last.code not in _FINAL, key.value if key else None)
             failures += 1

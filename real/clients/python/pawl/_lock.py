@@ -53,7 +53,7 @@ class Claim:
         self.lost = CancelToken()
         # The application has learned that the lock is no longer held.
         self.is_loss_seen = False
-        self._is_released = False
+        self._is_released = self._has_loop_ended = False
         self._caller = caller
         self._pid = os.getpid()
         self._in_memory = in_memory
@@ -84,9 +84,11 @@ class Claim:
     def check_block(self, error: BaseException | None) -> None:
         """Keeps a block that has lost its lock from ending as a success. `error` is what the block raised."""
         has_failed = error is not None and not (isinstance(error, SystemExit) and not error.code)
-        # Closing the client only tells the block to stop. The release then shows whether the lock has lasted.
-        has_lasted = not self.lost.cancelled or self._caller.closed.cancelled and self._is_released
-        if not (has_failed or has_lasted or self.is_loss_seen):
+        # The application's end only tells the block to stop. The release then shows whether the lock has lasted.
+        is_stopping = self._caller.closed.cancelled or self._has_loop_ended
+        has_lasted = not self.lost.cancelled or is_stopping and self._is_released
+        was_refused = self.guard in self._caller.transport.refused_guards
+        if not (has_failed or has_lasted or was_refused or self.is_loss_seen):
             raise FencedError("FENCED", f"the lock {self.name} was lost before the end of its block")
 
     async def acquire(self, signal_loss: Callable[[], None], scope: Scope) -> None:
@@ -198,6 +200,9 @@ class Claim:
         try:
             with self._interrupted_by(self._caller.cancel if self._scope is Scope.LEADER else None):
                 await self._keep(renewed)
+        except asyncio.CancelledError:
+            self._has_loop_ended = True
+            raise
         finally:
             is_lost = not self._stop.cancelled or now() >= self.held_until
             self.held_until = -math.inf
@@ -406,7 +411,7 @@ class _Loss(threading.Event):
 class AsyncLock(_LockState):
     """A lock for `async with`. The event `lost` is set before the lease ends, if renewal fails.
 
-    The block raises FencedError at its end if the lock was lost, unless `held` or `lost` has told the program so.
+    The block raises FencedError at its end if the lock was lost, unless the program has already seen that.
     """
 
     def __init__(self, claim: Claim) -> None:
@@ -448,7 +453,7 @@ class AsyncLock(_LockState):
 class Lock(_LockState):
     """A lock for `with`. The event `lost` is set before the lease ends, if renewal fails.
 
-    The block raises FencedError at its end if the lock was lost, unless `held` or `lost` has told the program so.
+    The block raises FencedError at its end if the lock was lost, unless the program has already seen that.
     """
 
     def __init__(self, claim: Claim, run: Runner) -> None:

@@ -16,6 +16,7 @@ from ._deadline import CancelToken, Deadline, now, resolve
 from ._nodes import Endpoint, Node
 from ._state import ConnectionState, StateReporter
 from .errors import PawlError, _typed
+from .results import Guard
 
 # How long a client's first calls wait for addresses. After that they connect by name.
 _FIRST_LOOKUP_SECONDS = 0.2
@@ -55,6 +56,8 @@ class Transport:
         self.clock_offset_ms = 0
         # A node has accepted a call, and so the credentials.
         self.has_succeeded = False
+        # The guards for which a write was refused, so that the application knows of their loss.
+        self.refused_guards: weakref.WeakSet[Guard] = weakref.WeakSet()
         self._ordered, self._proxy, self._reporter = ordered, proxy, reporter
         self._reset()
         _transports.add(self)

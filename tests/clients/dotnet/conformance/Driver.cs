@@ -215,10 +215,14 @@ internal sealed class Command(JsonNode request)
         Event(new { entered = $"{held.FencingToken}" });
         await using var told = stop.Register(() =>
         {
-            if (Optional("action") != "blind") Event(new { stopping = Text("kind") == "lead" || !held.IsHeld });
+            if (Optional("action") is "blind" or "write") return;
+            Event(new { stopping = Text("kind") == "lead" || !held.IsHeld });
         });
         if (Optional("action") == "close") Client.Dispose();
         while (!File.Exists(Text("until_file"))) await Task.Delay(20, CancellationToken.None);
+        if (Optional("action") != "write") return;
+        Task write = Client.Set(Text("name"), "", new() { Guard = held.Guard }, CancellationToken.None);
+        await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task Mirror(CancellationToken cancel)

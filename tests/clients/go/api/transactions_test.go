@@ -39,9 +39,7 @@ func TestTxSeesItsWrites(t *testing.T) {
 		for ; reused[0] <= 'c'; reused[0]++ {
 			must(tx.Set(ctx, pawl.SetOp{Key: prefix + string(reused), Value: reused}))
 		}
-		is(t, errorOf(tx.Increment(ctx, pawl.IncrementOp{Key: prefix + "a"})), pawl.ErrWrongType)
 		is(t, errorOf(tx.GetSequence(ctx, pawl.GetSequenceOp{Name: prefix})), pawl.ErrNotFound)
-		is(t, errorOf(tx.Set(ctx, set(prefix, ""), pawl.WithIdempotencyKey("k"))), pawl.ErrInvalidArgument)
 		equal(t, must(tx.Set(ctx, pawl.SetOp{Key: prefix + "a", IfAbsent: true})).Applied, false)
 		equal(t, len(must(tx.Scan(ctx, pawl.ScanOp{Prefix: prefix, PageSize: 1}).Collect())), 3)
 		equal(t, must(tx.Next(ctx, pawl.NextOp{Name: prefix, Create: true})), 1)
@@ -49,6 +47,16 @@ func TestTxSeesItsWrites(t *testing.T) {
 	}), nil)
 	equal(t, string(get(c, prefix+"a").Value), "a")
 	is(t, errorOf(ended.Set(ctx, set(prefix, ""))), pawl.ErrClosed)
+}
+
+func TestWriteThatTheLibraryRefusesPreventsTheCommit(t *testing.T) {
+	c, key := connect(t), t.Name()
+	is(t, c.RunTx(ctx, func(ctx context.Context, tx *pawl.Tx) error {
+		must(tx.Set(ctx, set(key, "")))
+		is(t, errorOf(tx.Set(ctx, set(key, ""), pawl.WithIdempotencyKey("k"))), pawl.ErrInvalidArgument)
+		return nil
+	}), pawl.ErrInvalidArgument)
+	equal(t, must(c.Get(ctx, pawl.GetOp{Key: key})).Entry == nil, true)
 }
 
 func TestFailedTxWritesNothing(t *testing.T) {

@@ -33,21 +33,24 @@ public final class PawlClient extends Operations implements AutoCloseable {
 
     private record Shared(Transport transport, Locks locks, Executor asyncCalls) {}
 
+    /** `lock` is null if the application gave only a name and a token. */
+    private record Fence(Guard guard, PawlLock lock) {}
+
     private final Shared shared;
     private final Transport transport;
     private final long callNanos;
-    private final Guard guard;
+    private final Fence fence;
     private final String idempotencyKey;
 
     PawlClient(PawlClientBuilder settings) {
-        this(share(new Transport(settings)), Deadline.nanos(settings.timeout), null, null);
+        this(share(new Transport(settings)), Deadline.nanos(settings.timeout), new Fence(null, null), null);
     }
 
-    private PawlClient(Shared shared, long callNanos, Guard guard, String idempotencyKey) {
+    private PawlClient(Shared shared, long callNanos, Fence fence, String idempotencyKey) {
         this.shared = shared;
         transport = shared.transport;
         this.callNanos = callNanos;
-        this.guard = guard;
+        this.fence = fence;
         this.idempotencyKey = idempotencyKey;
     }
 
@@ -66,22 +69,22 @@ public final class PawlClient extends Operations implements AutoCloseable {
 
     /** A view of this client whose calls have another timeout. Views are cheap, and closing one closes the client. */
     public PawlClient withTimeout(Duration timeout) {
-        return new PawlClient(shared, Deadline.nanos(PawlClientBuilder.positive(timeout)), guard, idempotencyKey);
+        return new PawlClient(shared, Deadline.nanos(PawlClientBuilder.positive(timeout)), fence, idempotencyKey);
     }
 
     /** A view whose writes and transactions fail with FENCED unless the lock is still held when they are applied. */
     public PawlClient withGuard(PawlLock lock) {
-        return withGuard(lock.guard());
+        return new PawlClient(shared, callNanos, new Fence(lock.guard(), lock), idempotencyKey);
     }
 
     public PawlClient withGuard(Guard lock) {
-        return new PawlClient(shared, callNanos, new Guard(lock.json().deepCopy()), idempotencyKey);
+        return new PawlClient(shared, callNanos, new Fence(new Guard(lock.json().deepCopy()), null), idempotencyKey);
     }
 
     /** A view for one write or transaction, which the key identifies across calls and processes. */
     public PawlClient withIdempotencyKey(String key) {
         PawlClientBuilder.require(!key.isEmpty(), "the idempotency key is empty");
-        return new PawlClient(shared, callNanos, guard, key);
+        return new PawlClient(shared, callNanos, fence, key);
     }
 
     /** A UUIDv7, for a caller that stores its key before the write. */
@@ -100,7 +103,7 @@ public final class PawlClient extends Operations implements AutoCloseable {
             return request.replyIn(execute(new TxnRequest().addSteps(set.toStep())).getResultsList().get(0));
         }
         var call = new Call(request);
-        call.write = request.route().writes() ? transport.newWrite(idempotencyKey, guard) : null;
+        call.write = request.route().writes() ? newWrite() : null;
         if (request instanceof ReadStreamRequest read) {
             call.longPollNanos = read.getWaitMs() * Deadline.MILLISECOND;
         }
@@ -112,7 +115,7 @@ public final class PawlClient extends Operations implements AutoCloseable {
      * If `body` throws without a conflict, nothing is written. The timeout covers all runs.
      */
     public <T> T transaction(Function<Transaction, T> body) {
-        Write commit = transport.newWrite(idempotencyKey, guard);
+        Write commit = newWrite();
         return Transaction.run(transport, transport.deadline(callNanos), commit, body);
     }
 
@@ -224,10 +227,16 @@ public final class PawlClient extends Operations implements AutoCloseable {
 
     /** A view whose timeout counts from `sinceNanos`, for a call that had to wait for a thread. */
     PawlClient startedAt(long sinceNanos) {
-        return new PawlClient(shared, callNanos - (System.nanoTime() - sinceNanos), guard, idempotencyKey);
+        return new PawlClient(shared, callNanos - (System.nanoTime() - sinceNanos), fence, idempotencyKey);
     }
 
     /** A long poll instead of an event stream, so that it soon detects a silent node. */
+    private Write newWrite() {
+        Write write = transport.newWrite(idempotencyKey, fence.guard);
+        write.guardLock = fence.lock;
+        return write;
+    }
+
     private Optional<Lock> awaitChange(String name, HolderSeen seen) {
         var poll = new Call(new GetLockRequest().setName(name).setSeen(seen));
         poll.longPollNanos = Claim.LONG_POLL_NANOS;

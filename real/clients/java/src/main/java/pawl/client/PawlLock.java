@@ -5,6 +5,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import pawl.client.api.Guard;
 
@@ -60,6 +63,13 @@ public final class PawlLock implements AutoCloseable {
         holder = thread;
     }
 
+    /** A guarded write has failed. A key's session can cause FENCED too, but the message then names another lock. */
+    void noteRefusal(PawlException error) {
+        if (error.code() == ErrorCode.FENCED && error.getMessage().contains("lock " + name() + " is ")) {
+            isLossSeen = true;
+        }
+    }
+
     public String name() {
         return claim.options.name;
     }
@@ -99,7 +109,32 @@ public final class PawlLock implements AutoCloseable {
      * out to be broken, and when its session or its client is closed. Closing the lock itself does not complete it.
      */
     public CompletionStage<Void> lost() {
-        return loss.minimalCompletionStage();
+        var stage = new LossStage();
+        loss.thenRun(() -> stage.complete(null));
+        return stage;
+    }
+
+    /** A thread that has waited for it has seen the loss. */
+    private final class LossStage extends CompletableFuture<Void> {
+        @Override
+        public Void join() {
+            return seen(super.join());
+        }
+
+        @Override
+        public Void get() throws InterruptedException, ExecutionException {
+            return seen(super.get());
+        }
+
+        @Override
+        public Void get(long timeout, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
+            return seen(super.get(timeout, unit));
+        }
+
+        private Void seen(Void result) {
+            isHeld();
+            return result;
+        }
     }
 
     /** Whether {@link #lost()} is due. After {@link #close()}: whether the work was not protected to its end. */
@@ -130,8 +165,8 @@ public final class PawlLock implements AutoCloseable {
      * <p>A session first signals the loss of the locks under it, and is released only when all of them are closed. This
      * waits up to two seconds for that.
      *
-     * @throws PawlException with FENCED, once, if the lock was lost and neither {@link #isHeld()} nor
-     *     {@link #wasLost()} has said so
+     * @throws PawlException with FENCED, once, if the lock was lost and the application has not seen that: in
+     *     {@link #isHeld()} or {@link #wasLost()}, by waiting for {@link #lost()}, or as a refused guarded write
      */
     @Override
     public void close() {

@@ -8,6 +8,9 @@ import pawl.client.api.Guard;
 final class Write {
     private static final SecureRandom RANDOM = new SecureRandom();
 
+    /** The lock behind the guard, if it is known. */
+    PawlLock guardLock;
+
     private final Guard guard;
     private final boolean isCallersKey;
     private String key;
@@ -49,6 +52,9 @@ final class Write {
 
     void record(Attempt.Result failed) {
         PawlException failure = failed.failure();
+        if (guardLock != null) {
+            guardLock.noteRefusal(failure);
+        }
         if (!failed.hasResponse()) {
             isUncertain |= failed.wasSent();
         } else if (failure.code().isConclusive()) {
