@@ -18,7 +18,8 @@ sys.path.insert(0, str(HERE.parent))
 from drivers import nodes, wait_for, wait_until_healthy  # noqa: E402
 
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
-APPLICATION, *SNIPPETS, JUNIT_TEST = re.findall(r"```java\n(.*?)```", (ROOT / "docs/clients/java.md").read_text(), re.S)
+GUIDES = pathlib.Path(os.environ.get("PAWL_GUIDES", ROOT / "docs/clients"))
+APPLICATION, *SNIPPETS, JUNIT_TEST = re.findall(r"```java\n(.*?)```", (GUIDES / "java.md").read_text(), re.S)
 INVOICES = 60
 SCENARIO = r"""
 title: "the Java guide's application on three pawld"
