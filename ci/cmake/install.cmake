@@ -35,7 +35,7 @@ install(DIRECTORY sim/external/examples/ DESTINATION share/pawl/examples/nodes U
 install(DIRECTORY ${deploy} DESTINATION share/pawl
         REGEX "/real/deploy/(debian|Containerfile|completion[.][a-z]+|[^/]*[.]py|[^/]*test.ya?ml)$" EXCLUDE)
 install(DIRECTORY docs DESTINATION share/doc/pawl)
-install(FILES README.md CONTRIBUTING.md SECURITY.md DESTINATION share/doc/pawl)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION share/doc/pawl)
 install(FILES LICENSE DESTINATION share/doc/pawl RENAME copyright)
 # Last, because it looks for the installed files.
 install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND \"${Python3_EXECUTABLE}\" \"${deploy}/manual_links.py\"

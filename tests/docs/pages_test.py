@@ -57,8 +57,8 @@ class Pages(unittest.TestCase):
         texts = [(page.relative_to(ROOT), read(page)) for page in pages()] + list(sources("ci", "bench"))
         self.assertEqual([], [f"{name}: {found}" for name, text in texts for found in HISTORY.findall(text)])
 
-    def test_only_the_upgrade_page_names_releases_by_commit(self):
-        self.assertEqual(["upgrade.md"], [page.name for page in pages() if COMMIT.search(prose(read(page)))])
+    def test_no_page_names_a_release_by_commit(self):
+        self.assertEqual([], [page.name for page in pages() if COMMIT.search(prose(read(page)))])
 
     def test_documented_log_events_exist(self):
         # Adjacent string literals are joined first.
