@@ -144,7 +144,7 @@ class Failover(EphemeralTest):
     flags = ["--groups", "1"]
 
     def test_keys_are_lost_while_locks_and_revisions_continue(self):
-        token = self.rpc("Locks/Acquire", name="job", lease_ms=600_000, ephemeral=True).result().lock.token
+        token = self.rpc("Locks/Acquire", name="job", lease_ms=600_000).result().lock.token
         create = f"set k v --if-absent --guard job:{token} --ephemeral"
         revisions = [json.loads(self.pawl(create))["revision"]]
         self.cluster.leader_of("k", 60).kill()
