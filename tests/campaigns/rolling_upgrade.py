@@ -12,6 +12,7 @@ import pathlib
 import re
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 import typing
@@ -173,6 +174,8 @@ def old_version_is_refused(old, new, folder):
         wait_for(lambda: "upgrade the older pawld" in log_of(third), "node 3 gave no reason")
         cluster.expect_next(2)
         terminate(third)
+        # 0.4.0 leaves a new directory at format 7 until it is admitted.
+        subprocess.run([new.programs / "pawld", "migrate", third.data], check=True, capture_output=True, timeout=60)
         start_with(third, new)
         cluster.wait_until("health")
 
