@@ -81,7 +81,7 @@ Identity Access::without_policy(const Login& login) const {
   if (!requires_certificates_ || !login.credentials_.certificate_name.empty()) return nullptr;
   return std::unexpected(
       Error{ErrorCode::Unauthenticated,
-            "access control is off, so this node serves only clients with a certificate of its CA"});
+            "access control is off, so this node requires a client certificate of its CA"});
 }
 
 void Access::identify_locally(const LoginPtr& login, const Identified& done) {
