@@ -30,6 +30,8 @@ class Resolver(ClusterTest):
         self.dns.setblocking(False)
         self.cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", directory, 3, host_of=lambda id: f"n{id}")
         self.addCleanup(self.cluster.kill)
+        for node in self.cluster.nodes:
+            node.command += ["--insecure", "--force-bootstrap"]
         self.cluster.start()
         wait_for(lambda: self.cluster.ask("health").returncode == 0, "the cluster is not healthy")
 
