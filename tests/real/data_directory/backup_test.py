@@ -239,8 +239,6 @@ class Quick(BackupTest):
         self.pawl(node, "backup", into / "file", status=73)
         self.pawl(node, "backup", self.file, status=74,
                   preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (100, 100)))
-        level_1 = self.started(1, "--bootstrap-level", "1").nodes[0]
-        self.assertIn("upgrade finalize", self.pawl(level_1, "backup", self.file, status=1))
         self.assertEqual([it.read_bytes() for it in self.file.parent.iterdir()], [good])
 
 

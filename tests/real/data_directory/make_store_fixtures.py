@@ -62,7 +62,7 @@ def write_data(cluster: nodes.Cluster, name: str) -> list[Request]:
     for line in (
         *(f"set @{n}/key value-{n}" for n in range(20)), "delete @3/key", "set @/large " + "v" * 5000,
         "set @/timed t --ttl 900h", "increment @/count 41", "append @/text tail", "extend @/text --ttl 500h",
-        "lock @/owner 86400000", "set @/owned mine --session @/owner", "set @/queue/n one --sequential",
+        "lock @/owner 86400s", "set @/owned mine --session @/owner", "set @/queue/n one --sequential",
         "set @/ephemeral e --ephemeral", "set a 1 --space @", "set a 2 --space @", "set b 3 --space @",
         "delete b --space @", "set a low --space ranged:@", "set z high --space ranged:@",
         "range split ranged:@ m --group 5", "stream create @ --partitions 3", "stream append @ a b c --partition 1",
@@ -186,7 +186,7 @@ def make_export(prefix: str) -> None:
     with one_node() as (cluster, node):
         start(node)
         for line in ("set app/text caf\u00e9", "set app/timed t --ttl 900h", "set app/k 1 --space named",
-                     "lock app/owner 86400000", "set app/owned mine --session app/owner",
+                     "lock app/owner 86400s", "set app/owned mine --session app/owner",
                      "create-sequence app/down 9000 -2 --min 0", "next-sequence app/down",
                      f"create-sequence app/large {2**62}", "next-sequence app/large"):
             pawl(cluster, line)

@@ -123,13 +123,11 @@ class Quick(Regrouping):
         ask(node, f"LOCK.ACQUIRE job {HOUR_MS} GUARD session {session}")
         self.pawl(node, "backup", self.file)
         stop(node)
-        old = self.started(1, "--bootstrap-level", "4").nodes[0]
-        stop(old)
         into = self.directory() / "new"
-        for source, groups, status, error in ((node, 2, 65, "job has the session session"), (node, 0, 64, "from 1 to"),
-                                              (node, 16385, 64, "from 1 to"), (old, 2, 65, "pawl upgrade finalize")):
+        for groups, status, error in ((2, 65, "job has the session session"), (0, 64, "from 1 to"),
+                                      (16385, 64, "from 1 to")):
             with self.subTest(error):
-                self.assertIn(error, self.pawld("recover", "--groups", groups, "--into", into, source.data,
+                self.assertIn(error, self.pawld("recover", "--groups", groups, "--into", into, node.data,
                                                 status=status))
                 self.assertFalse(into.exists())
         # A restore fences all holders, so their sessions are no obstacle.

@@ -63,12 +63,6 @@ class Long(Zones):
     def test_sixteen_groups(self):
         self.check_reports()
 
-    def test_zones_wait_for_the_feature_level(self):
-        cluster = self.in_zones(["east", "west", "north"], "--bootstrap-level", "4")
-        self.await_warnings(cluster, "placement ignores zones below feature level 5")
-        self.pawl(cluster.nodes[0], "upgrade", "finalize")
-        self.await_warnings(cluster)
-
     def test_placement_follows_the_replica_count_and_the_members(self):
         cluster = self.in_zones(["east", "east", "west", "west", "north", "north", "north"])
         self.await_warnings(cluster)
