@@ -128,7 +128,7 @@ class Closed(support.Test):
         self.expect(cluster, 1, "client certificate", "init")
         cluster.client_flags = admin
         self.expect(cluster, 0, "its administrator is root", "init")
-        self.expect(cluster, 0, "enabled", "auth", "status")
+        self.expect(cluster, 0, '"enabled":true', "auth", "status")
         assert_closed()
 
         token = self.directory() / "token"
@@ -142,7 +142,7 @@ class Closed(support.Test):
         # The order of the first administrator is carried out once.
         cluster.kill()
         cluster.start()
-        self.expect(cluster, 0, "disabled", "auth", "status")
+        self.expect(cluster, 0, '"enabled":false', "auth", "status")
 
         cluster.kill()
         for node in cluster.nodes:

@@ -34,7 +34,7 @@ class InPlace(Migration):
                 before = contents(cluster.folder)
                 self.assertIn("migrated from feature level", self.pawld("migrate", *directories))
                 changed = [path for path, data in contents(cluster.folder).items() if before.get(path) != data]
-                self.assertCountEqual(changed, [it / "identity" for it in directories])
+                self.assertCountEqual(changed, [it / name for it in directories for name in ("identity", "marks")])
                 self.assertIn("needs no migration", self.pawld("migrate", *directories))
                 cluster.start()
                 self.check_replies(cluster.nodes[0], replies)
