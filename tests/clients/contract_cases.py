@@ -282,7 +282,11 @@ class Contract(Case):
         return " or ".join(sorted(outcomes))
 
     def block_that_has_seen_its_loss(self):
-        asked = self.end_of_a_block(self.name + "asked", SHORT_LEASE_MS, lambda it: {"stopping": True} in it.events)
+        def has_asked(block):
+            # `pawl lock` kills its command when the lock is broken.
+            return self.driver.language == "cli" or {"stopping": True} in block.events
+
+        asked = self.end_of_a_block(self.name + "asked", SHORT_LEASE_MS, has_asked)
         refused = self.end_of_a_block(self.name + "refused", 10 * LEASE_MS, bool, action="write")
         return " or ".join(sorted({asked, refused}))
 

@@ -7,6 +7,7 @@ import os
 import socket
 import subprocess
 import sys
+import time
 import unittest
 
 REMOTE = "192.0.2.1"
@@ -19,7 +20,7 @@ if __name__ == "__main__" and "PAWL_TEST_IN_NAMESPACE" not in os.environ:
     os.execvpe("unshare", [*UNSHARE, "sh", "-c", setup + ' && exec "$@"', "sh", sys.executable, "-B", *sys.argv],
                os.environ | {"PAWL_TEST_IN_NAMESPACE": "1"})
 
-from fixture import BIN, ClusterTest  # noqa: E402
+from fixture import BIN, ClusterTest, wait_for  # noqa: E402
 from link import Link  # noqa: E402
 
 TOKEN = {"PAWL_TOKEN": "secret"}
@@ -30,8 +31,8 @@ def run(program, line, variables):
                           capture_output=True, text=True, timeout=90)
 
 
-class Cleartext(ClusterTest):
-    def test_a_given_address_is_refused_before_any_connection(self):
+class GivenAddresses(ClusterTest):
+    def test_they_are_refused_before_any_connection(self):
         listener = self.enterContext(socket.create_server((REMOTE, 0)))
         listener.setblocking(False)
         address = "%s:%d" % listener.getsockname()
@@ -51,31 +52,63 @@ class Cleartext(ClusterTest):
                 self.assertRegex(done.stderr, "in the clear.*--insecure")
                 self.assertRaises(BlockingIOError, listener.accept)
 
-    def test_a_learned_address_is_used_only_when_told(self):
-        links = []
+
+class LearnedAddresses(ClusterTest):
+    """Each node advertises a relay at REMOTE, and the programs are given a follower on loopback."""
+
+    def setUp(self):
+        self.links = []
 
         def advertise(cluster):
-            link = Link(cluster.nodes[len(links)].grpc, REMOTE)
+            link = Link(cluster.nodes[len(self.links)].grpc, REMOTE)
             self.addCleanup(link.close)
-            links.append(link)
+            self.links.append(link)
             return ["--advertise-grpc", link.address, "--groups", "1"]
 
         cluster = self.start(3, advertise)
         leader = cluster.leader_of("k", 60)
-        follower = next(it for it in cluster.nodes if it is not leader)
+        self.follower = next(it for it in cluster.nodes if it is not leader)
+        # The follower itself connects to the others once, to pass calls on.
+        self.connections("pawl", "member list", {})
+        self.connections("pawl", "set k v", {})
 
-        def connections(program, line, variables):
-            before = sum(it.connection_count for it in links)
-            done = run(program, f"--endpoints {follower.grpc} {line}", variables)
-            self.assertEqual(done.returncode, 0, done)
-            return sum(it.connection_count for it in links) - before
+    def count(self):
+        return sum(it.connection_count for it in self.links)
 
-        for line in "set k v", "watch k --from-revision 1 --times 1", "member list", f"backup {self.directory()}/b":
-            self.assertEqual(connections("pawl", line, TOKEN), 0, line)
+    def connections(self, program, line, variables):
+        before = self.count()
+        done = run(program, f"--endpoints {self.follower.grpc} {line}", variables)
+        self.assertEqual(done.returncode, 0, done)
+        return self.count() - before
+
+    def test_a_leader_is_called_only_when_told(self):
+        for line in "set k v", "member list", f"backup {self.directory()}/b":
+            self.assertEqual(self.connections("pawl", line, TOKEN), 0, line)
         load = "--seconds 1 --clients 1 --rate 100"
-        self.assertEqual(connections("pawl-load", load, TOKEN), 0)
+        self.assertEqual(self.connections("pawl-load", load, TOKEN), 0)
         for line, variables in (f"{load} --insecure", TOKEN), (load, TOKEN | {"PAWL_INSECURE": "1"}), (load, {}):
-            self.assertGreater(connections("pawl-load", line, variables), 0, (line, variables))
+            self.assertGreater(self.connections("pawl-load", line, variables), 0, (line, variables))
+
+    def lose_the_node_of_a_watch(self, *flags):
+        """Returns the count of connections from before the loss."""
+        watch = self.enterContext(subprocess.Popen(
+            [BIN / "pawl", "--endpoints", self.follower.grpc, *flags, "watch", "k", "--from-revision", "1"],
+            env=os.environ | TOKEN, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(watch.kill)
+        self.assertIn("k", watch.stdout.readline())
+        before = self.count()
+        self.follower.kill()
+        self.assertIn("resuming", watch.stderr.readline())
+        return before
+
+    def test_a_watch_stays_with_its_endpoints(self):
+        before = self.lose_the_node_of_a_watch()
+        time.sleep(2)
+        self.assertEqual(self.count(), before)
+
+    def test_a_watch_moves_on_when_told(self):
+        before = self.lose_the_node_of_a_watch("--insecure")
+        wait_for(lambda: self.count() > before, "the watch did not try another node", 60)
 
 
 if __name__ == "__main__":

@@ -75,7 +75,7 @@ class Seconds(Mistakes):
         for time_ in 10**9, int(time.time()) + 3600, 10**10 - 1:
             for way, detail in self.refusals(time_):
                 self.assertIn("looks like seconds", detail, way)
-        self.assertEqual(self.cli("get k"), b"kept\n")
+        self.assertEqual(self.cli("get k"), b"kept")
         for time_ in 10**9 - 1, 10**10:
             for way, detail in self.refusals(time_):
                 self.assertNotIn("looks like seconds", detail, way)
@@ -86,7 +86,7 @@ class Seconds(Mistakes):
                      "transact if key k unchanged-since {} then delete k"):
             self.assertIn(b"not seconds", self.run_pawl(line.format(int(time.time()) + 3600), code=64).stderr, line)
         self.cli(f"extend k --expire-at {int(time.time()) + 3600}000")
-        self.assertEqual(self.cli("get k"), b"kept\n")
+        self.assertEqual(self.cli("get k"), b"kept")
 
     def test_redis_keeps_its_meaning_also_in_replay(self):
         now = int(time.time())
