@@ -3,7 +3,8 @@
 import machines
 from support import eventually, require, shell_blocks
 
-# /mnt holds every machine's home directory, where all copies go. Exports last from one block to the next, as in one terminal.
+# /mnt holds every machine's home directory, where all copies go.
+# Exports last from one block to the next, as in one terminal.
 TERMINAL = """
 scp() { local host=${!#}; cp "${@:1:$#-1}" "/mnt/${host%%:*}/"; }
 touch .exports; . ./.exports; trap 'export -p >.exports' EXIT

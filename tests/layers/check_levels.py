@@ -1,4 +1,7 @@
-"""Fails where code outside core/machine/legacy knows a feature level that is no longer served. Usage: check_levels.py ROOT"""
+"""Fails where code outside core/machine/legacy knows a feature level that is no longer served.
+
+Usage: check_levels.py ROOT
+"""
 
 import pathlib
 import re

@@ -1,7 +1,8 @@
 """Writes the fixtures whose logs have entries of feature levels 1 to 4. Usage: make_level_fixtures.py BIN_DIR
 
-BIN_DIR has the programs of release 0.4.0, the last that can write such entries. Each archive holds the data directories,
-their state hashes, a backup, and the replies that the release gave on the directories and on the restored backup.
+BIN_DIR has the programs of release 0.4.0, the last that can write such entries. Each archive holds the data
+directories, their state hashes, a backup, and the replies that the release gave on the directories and on the restored
+backup.
 """
 
 import concurrent.futures
@@ -24,7 +25,8 @@ from support import nodes
 @contextlib.contextmanager
 def cluster_at(level, size=1):
     with tempfile.TemporaryDirectory() as directory:
-        cluster = nodes.Cluster(support.BIN / "pawld", support.BIN / "pawl", pathlib.Path(directory), size, store.GROUPS)
+        cluster = nodes.Cluster(support.BIN / "pawld", support.BIN / "pawl", pathlib.Path(directory), size,
+                                store.GROUPS)
         add_ports(cluster)
         for node in cluster.nodes:
             support.set_flag(node, "--bootstrap-level", level)
@@ -48,7 +50,8 @@ def use_sequences_and_locks(cluster, name):
     for line in ("create-sequence @/numbers 100 5", "create-sequence @-gone", "delete-sequence @-gone",
                  "create-sequence @-again", "next-sequence @-again", "alter-sequence @-again --restart 50"):
         pawl(cluster, line.replace("@", name))
-    retries = [[f"POST /v1/sequences/{name}/numbers:next", None, {"Idempotency-Key": f"order-{n}"}] for n in (1001, 1002)]
+    retries = [[f"POST /v1/sequences/{name}/numbers:next", None, {"Idempotency-Key": f"order-{n}"}]
+               for n in (1001, 1002)]
     for request in retries:
         ok(node, *request)
     ok(node, f"POST /v1/locks/{name}/job:acquire?lease_ms=86400000")
