@@ -53,6 +53,8 @@ internal sealed class ApiChecks(PawlClient client)
         foreach (var key in keys)
         {
             await client.Execute(new SetKey(key, key) { Space = "binary" });
+            // A transaction has the key in its JSON body, for which the library names no encoding.
+            await client.Transact([], [new SetKey(key, key) { Space = "binary" }]);
             Equal(key, (await client.Execute(new GetKey(key) { Space = "binary" })).Entry?.Value);
         }
         var scan = client.Scan(new() { Space = "binary", Limit = 1 }).ToBlockingEnumerable();

@@ -37,6 +37,7 @@ import pawl.client.api.ListLocksRequest;
 import pawl.client.api.NextRequest;
 import pawl.client.api.ReadStreamRequest;
 import pawl.client.api.SetKeyRequest;
+import pawl.client.api.TxnRequest;
 import pawl.client.api.WatchRequest;
 import pawl.client.testing.DevServer;
 import pawl.client.testing.Link;
@@ -164,6 +165,14 @@ public final class ApiTest {
         assertTrue(pawl.delete("config/a"));
         assertTrue(events.take().getDeleted());
         watch.cancel(true);
+    }
+
+    /** The library names no encoding for the keys in a JSON body. */
+    @Test
+    void transactionTakesABinaryKey(PawlClient pawl) {
+        var set = new SetKeyRequest().setKey(Bytes.of(new byte[] {-1, 0}));
+        var reply = pawl.execute(new TxnRequest().addSteps(set.toStep()));
+        assertTrue(reply.getResultsList().get(0).getWrite().getApplied());
     }
 
     @Test

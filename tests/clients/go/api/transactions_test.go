@@ -30,6 +30,13 @@ func TestConditions(t *testing.T) {
 	equal(t, must(c.Txn(ctx, txn)).TookElse, true)
 }
 
+// The library names no encoding for the keys in a JSON body.
+func TestBinaryKeyInTxn(t *testing.T) {
+	c, key := connect(t), t.Name()+"\xff\x00"
+	must(c.Txn(ctx, pawl.TxnOp{Then: []pawl.Step{set(key, "a")}}))
+	equal(t, string(get(c, key).Value), "a")
+}
+
 func TestTxSeesItsWrites(t *testing.T) {
 	c, prefix := connect(t), t.Name()+"/"
 	var ended *pawl.Tx
