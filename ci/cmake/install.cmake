@@ -32,6 +32,8 @@ list(TRANSFORM examples REPLACE "/CMakeLists.txt$" "")
 install(DIRECTORY ${examples} DESTINATION share/pawl/examples)
 install(DIRECTORY sim/external/examples/ DESTINATION share/pawl/examples/nodes USE_SOURCE_PERMISSIONS
         PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY sim/external/clients/shipped/ DESTINATION share/pawl/examples/nodes/clients USE_SOURCE_PERMISSIONS
+        PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${deploy} DESTINATION share/pawl
         REGEX "/real/deploy/(debian|Containerfile|completion[.][a-z]+|[^/]*[.]py|[^/]*test.ya?ml)$" EXCLUDE)
 install(DIRECTORY docs DESTINATION share/doc/pawl)

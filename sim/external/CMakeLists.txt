@@ -1,60 +1,70 @@
 # Unmodified programs, which speak Maelstrom's protocol or TCP, as systems under test of pawl-sim.
+# docs/internals/supervisor.md is a map of the folders.
 find_package(nlohmann_json REQUIRED)
 
-pawl_library(pawl_sim_net net/datagram_routing.cc net/host_network.cc net/segmentation.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
+# add_sources(VARIABLE FOLDER MODULES...)
+function(add_sources variable folder)
+  list(TRANSFORM ARGN REPLACE ".+" "${folder}/\\0.cc")
+  set(${variable} ${${variable}} ${ARGN} PARENT_SCOPE)
+endfunction()
+
+add_sources(net net datagram_routing host_network segmentation socket tcp_connection)
+pawl_library(pawl_sim_net ${net} LIBS pawl_base fmt::fmt)
+
+add_sources(disk disk data_directory disk_image file_content file_table live_names losses names temporary_directory
+            write_backs written_ranges)
+pawl_library(pawl_sim_disk ${disk} LIBS pawl_sim)
 
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_package(PkgConfig REQUIRED)
   pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET GLOBAL libseccomp)
   pkg_check_modules(capstone REQUIRED IMPORTED_TARGET GLOBAL capstone)
-  set(supervisor call_filter descriptor_copies descriptors files futexes instructions io_waits kernel loader machine memory_map
-                 polling processes progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files
-                 thread_table timers tracer transfers virtual_clock
-                 call_log file_status paths relocation socket_options sockets transfer_call
-                 call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
-                 cpu_clocks cpuid_trap family resource_limits scheduling
-                 copies datagrams interfaces local_sockets proc_files semaphores shared_segments socket_addresses
-                 async_io file_watches interrupter named_pipes spin_loops
-                 core_file crash_watch file_attributes file_locks file_names file_rows listings socket_rows
-                 call_stacks disk_calls elf_file frame_rules function_names)
-  list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
-  pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
+  add_sources(linux linux call_table kernel supervisor)
+  add_sources(linux linux/tracing call_filter call_log interrupter progress_watch shared_image thread_table tracer)
+  add_sources(linux linux/threads crash_watch family futexes process_rows processes signal_rows signals spin_loops)
+  add_sources(linux linux/time cpu_clocks time_rows timers virtual_clock)
+  add_sources(linux linux/memory core_file memory_map memory_rows semaphores shared_segments)
+  add_sources(linux linux/descriptors copies descriptor_copies descriptor_rows descriptors io_waits polling streams
+              transfer_call transfers)
+  add_sources(linux linux/files async_io disk_calls file_attributes file_locks file_names file_rows file_status
+              file_watches files listings named_pipes paths)
+  add_sources(linux linux/sockets datagrams interfaces local_sockets socket_addresses socket_options socket_refusal
+              socket_rows sockets)
+  add_sources(linux linux/machine machine machine_rows proc_files resource_limits scheduling system_files)
+  add_sources(linux linux/code call_stacks cpuid_trap elf_file frame_rules function_names instructions loader
+              random_sites relocation)
+  pawl_library(pawl_supervisor ${linux} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
 else()
-  pawl_library(pawl_supervisor supervisor/unavailable.cc)
+  pawl_library(pawl_supervisor linux/unavailable.cc)
 endif()
 
-pawl_library(pawl_sim_disk
-  disk/data_directory.cc disk/disk_image.cc disk/file_content.cc disk/file_table.cc disk/live_names.cc disk/losses.cc
-  disk/names.cc disk/temporary_directory.cc disk/write_backs.cc disk/written_ranges.cc
-  LIBS pawl_sim)
+# What each message and each call of a client passes through.
+add_sources(messages base json)
+add_sources(messages workloads bank_workload client_workload committed_offsets eventual_workloads history kafka_workload
+            key_workloads lock_workload message queue_workload stateless_workloads workload)
+add_sources(messages clients client_protocol)
+add_sources(messages maelstrom services storm_watch topology)
+add_sources(messages host detector_reports)
+pawl_library(pawl_sim_workloads ${messages} LIBS pawl_sim nlohmann_json::nlohmann_json)
 
-pawl_library(pawl_maelstrom
-  maelstrom/bank_workload.cc maelstrom/lock_workload.cc maelstrom/queue_workload.cc drivers/client_protocol.cc
-  maelstrom/client.cc maelstrom/committed_offsets.cc maelstrom/detector_reports.cc maelstrom/eventual_workloads.cc
-  maelstrom/history.cc maelstrom/json.cc
-  maelstrom/kafka_workload.cc maelstrom/key_workloads.cc maelstrom/message.cc maelstrom/services.cc
-  maelstrom/stateless_workloads.cc maelstrom/topology.cc maelstrom/workload.cc
-  LIBS pawl_sim nlohmann_json::nlohmann_json)
+file(GLOB embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} clients/shipped/*.py examples/servers/*.*
+     examples/servers/myid examples/servers/popular/*.*)
+set(embedded_source ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc)
+add_custom_command(OUTPUT ${embedded_source} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} "-DFILES=${embedded}" -DOUTPUT=${embedded_source} -P base/embed_files.cmake
+                   DEPENDS ${embedded} base/embed_files.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+pawl_library(pawl_sim_embedded ${embedded_source})
 
-file(GLOB examples CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/examples examples/clients/*.py
-     examples/servers/*.* examples/servers/myid examples/servers/popular/*.*)
-list(TRANSFORM examples PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/examples/ OUTPUT_VARIABLE example_paths)
-set(embedded_examples ${CMAKE_CURRENT_BINARY_DIR}/examples.cc)
-add_custom_command(OUTPUT ${embedded_examples} VERBATIM
-                   COMMAND ${CMAKE_COMMAND} "-DFILES=${examples}" -DOUTPUT=${embedded_examples} -P ../drivers/embed_examples.cmake
-                   DEPENDS ${example_paths} drivers/embed_examples.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/examples)
-pawl_library(pawl_sim_examples ${embedded_examples})
-
-pawl_library(pawl_sim_external
-  drivers/client_pipe.cc drivers/shipped_clients.cc drivers/workload_reader.cc drivers/workload_run.cc
-  init/init_verb.cc init/server_guess.cc servers/run_results.cc
-  all_faults.cc command.cc command_line.cc consistency_models.cc flags.cc program_node.cc scenario.cc system.cc test_verb.cc
-  gap_list.cc machine_settings.cc storm_watch.cc thread_choices.cc verdicts.cc servers/fault_hosts.cc servers/service_watch.cc
-  servers/antithesis.cc servers/cluster_reader.cc servers/cluster_run.cc servers/driver_history.cc servers/host_machine.cc
-  servers/preparation.cc servers/running_command.cc servers/server_host.cc servers/server_scenario.cc servers/server_system.cc
-  servers/host_sites.cc servers/server_host_actions.cc servers/site_nemesis.cc servers/site_table.cc
-  LIBS pawl_maelstrom pawl_sim_examples pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
-# Each system instantiates the simulator's templates, which is most of the compile time.
-set_source_files_properties(system.cc servers/server_system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-# The nodes' processes take nearly all of the time.
+add_sources(rest host antithesis gap_list host_machine preparation running_command thread_choices)
+add_sources(rest clients client_pipe shipped_clients)
+add_sources(rest maelstrom program_node)
+add_sources(rest run all_faults cluster_run cluster_host cluster_host_actions driver_history fault_hosts host_sites
+            node_system run_results service_watch site_nemesis site_table system verdicts workload_run)
+add_sources(rest cli cluster_reader command command_line consistency_models flags init_verb machine_settings scenario
+            server_guess server_scenario test_verb workload_reader)
+pawl_library(pawl_sim_external ${rest}
+  LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
+# It instantiates the simulator's templates, which is most of the compile time.
+set_source_files_properties(run/node_system.cc run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# The programs' processes take nearly all of the time.
 pawl_cold_library(pawl_sim_external)

@@ -1,7 +1,7 @@
 // pawl-sim: runs scenarios of pawl. Each verb is a file of sim/cli/, or of sim/pawl/cli/ if it knows pawl.
 
 #include "core/base/version.h"
-#include "sim/external/command_line.h"
+#include "sim/external/cli/command_line.h"
 #include "sim/pawl/cli/blame_raft.h"
 #include "sim/pawl/cli/explore.h"
 #include "sim/pawl/oracle/rules.h"

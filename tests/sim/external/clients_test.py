@@ -9,7 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
-from harness import EXAMPLES, HERE, PYTHON, SIM, SimTest, main  # noqa: E402
+from harness import EXAMPLES, HERE, PYTHON, SHIPPED_CLIENTS, SIM, SimTest, main  # noqa: E402
 
 PASSES = " 0 violations, 0 unknown"
 SHORT = "span { warmup_ms: 200 faults_ms: 1500 }"
@@ -49,7 +49,7 @@ def python_client(body):
 
 
 def workloads_of(client):
-    return re.search("# Workloads: (.*)", (EXAMPLES / f"clients/{client}_client.py").read_text())[1].split()
+    return re.search("# Workloads: (.*)", (SHIPPED_CLIENTS / f"{client}_client.py").read_text())[1].split()
 
 
 class ClientsTest(SimTest):
@@ -193,7 +193,7 @@ class Shipped(ClientsTest):
                     self.scenario(block, driver(workload, client), SHORT)
 
     def test_only_a_client_that_takes_unknown_for_failed_raises_an_alarm(self):
-        shutil.copy(EXAMPLES / "clients/client_loop.py", self.directory)
+        shutil.copy(SHIPPED_CLIENTS / "client_loop.py", self.directory)
         self.edit("client_loop.py", '"fail" if is_certain else "unknown"', '"fail"')
         for client, block in self.servers().items():
             # Slow syncs keep the calls open. pawl's library repeats a call until its time is over.
@@ -219,13 +219,13 @@ class Verdicts(ClientsTest):
                               says="not (valid|linearizable|serializable)|fencing token|lost write|succeeded before")
 
     def test_the_lock_workload_notices_two_holders(self):
-        shutil.copy(EXAMPLES / "clients/redis_client.py", self.directory)
+        shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
         self.edit("redis_client.py", "'nx', ", "")
         self.scenario(server("redis-server"), driver("lock", "redis", 'files: "redis_client.py"'), SHORT, code=1,
                       says="the lock has two holders")
 
     def test_a_damaged_value_is_noticed(self):
-        shutil.copy(EXAMPLES / "clients/redis_client.py", self.directory)
+        shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
         self.edit("redis_client.py", 'self.redis.set(f"{TAG}{key}", value)', 'self.redis.set(f"{TAG}{key}", value[:9])')
         self.scenario(server("redis-server"), driver("register", "redis", 'files: "redis_client.py"'), SHORT, code=1,
                       says="never written")

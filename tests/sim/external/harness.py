@@ -12,6 +12,7 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "sim/external/examples"
+SHIPPED_CLIENTS = HERE.parents[2] / "sim/external/clients/shipped"
 SIM = os.path.abspath(sys.argv[1])
 PYTHON = [sys.executable, "-S"]
 NODE = [*PYTHON, str(HERE / "node.py")]
