@@ -129,7 +129,7 @@ ScenarioFile with_site_faults(ScenarioFile scenario, const std::string& at_site)
 
 std::string sites_complaint(const ScenarioFile& scenario) {
   if (scenario.has_sites) return {};
-  return fmt::format("{}: only scenarios of real servers or of a single command have sites", scenario.path);
+  return fmt::format("{}: only scenarios of real programs have sites", scenario.path);
 }
 
 }  // namespace pawl::sim

@@ -39,12 +39,12 @@ else()
 endif()
 
 # What each message and each call of a client passes through.
-add_sources(messages base json)
+add_sources(messages base json text)
 add_sources(messages workloads bank_workload client_workload committed_offsets eventual_workloads history kafka_workload
             key_workloads lock_workload message queue_workload stateless_workloads workload)
 add_sources(messages clients client_protocol)
-add_sources(messages maelstrom services storm_watch topology)
-add_sources(messages host detector_reports)
+add_sources(messages maelstrom node_channel router services setup_messages storm_watch)
+add_sources(messages host detector_reports hint)
 pawl_library(pawl_sim_workloads ${messages} LIBS pawl_sim nlohmann_json::nlohmann_json)
 
 file(GLOB embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} clients/shipped/*.py examples/servers/*.*
@@ -55,16 +55,15 @@ add_custom_command(OUTPUT ${embedded_source} VERBATIM
                    DEPENDS ${embedded} base/embed_files.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 pawl_library(pawl_sim_embedded ${embedded_source})
 
-add_sources(rest host antithesis gap_list host_machine preparation running_command thread_choices)
+add_sources(rest host antithesis gap_list host host_machine host_record preparation running_command thread_choices)
 add_sources(rest clients client_pipe shipped_clients)
-add_sources(rest maelstrom program_node)
-add_sources(rest run all_faults cluster_run cluster_host cluster_host_actions driver_history fault_hosts host_sites
-            node_system run_results service_watch site_nemesis site_table system verdicts workload_run)
-add_sources(rest cli cluster_reader command command_line consistency_models flags init_verb machine_settings scenario
-            server_guess server_scenario test_verb workload_reader)
+add_sources(rest run all_faults cluster cluster_host cluster_run driver_history host_sites loss_log run_results
+            service_watch site_nemesis site_table system traffic workload_run)
+add_sources(rest cli cluster_reader command command_line consistency_models flags init_verb scenario server_guess
+            shared_fields test_verb workload_reader)
 pawl_library(pawl_sim_external ${rest}
   LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
 # It instantiates the simulator's templates, which is most of the compile time.
-set_source_files_properties(run/node_system.cc run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The programs' processes take nearly all of the time.
 pawl_cold_library(pawl_sim_external)

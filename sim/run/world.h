@@ -80,6 +80,12 @@ class World {
     if constexpr (requires { S::checker_init(); }) return S::checker_init();
     return std::nullopt;
   }
+  Vocabulary vocabulary_of_run() const {
+    if constexpr (requires { S::vocabulary(plan_); })
+      return S::vocabulary(plan_);
+    else
+      return S::vocabulary();
+  }
   std::string checker_model() const {
     if constexpr (requires { history_.checker_model(); })
       return history_.checker_model();
@@ -131,9 +137,11 @@ World<S>::World(const Draw& draw, const RunSettings& settings, const StackPool& 
   findings_.leave_to(plan_.expect.judges);
   if (settings.trace) trace_.tell_to(settings.trace);
   if constexpr (requires { S::host_names(plan_); }) trace_.name_hosts(S::host_names(plan_));
-  if constexpr (requires { S::kClientPrefix; }) trace_.name_clients(S::kClientPrefix);
+  if constexpr (requires { S::vocabulary(plan_); })
+    if (const std::string_view prefix = S::vocabulary(plan_).client_prefix; !prefix.empty())
+      trace_.name_clients(prefix);
   if (settings.story != nullptr) {
-    Vocabulary vocabulary = S::vocabulary();
+    Vocabulary vocabulary = vocabulary_of_run();
     if (!trace_.host_names().empty()) vocabulary.hosts = trace_.host_names();
     *settings.story = Story(plan_.hosts, std::move(vocabulary));
     trace_.tell_to(settings.story);

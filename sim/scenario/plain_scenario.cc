@@ -67,8 +67,8 @@ Complaint check_external_fields(const proto::PlainScenario& scenario, const Spot
     return complaint_at(top, "title", -1,
                         "server, setup, driver, check, action, start_time and all_faults are only for "
                         "scenarios of real servers");
-  if (!scenario.at_site().empty() && !words.has_servers)
-    return complaint_at(top, "at_site", 0, "at_site is only for scenarios of real servers");
+  if (!scenario.at_site().empty() && !words.has_external_nodes)
+    return complaint_at(top, "at_site", 0, "at_site is only for scenarios of real programs");
   if (words.has_external_nodes || !has_any) return std::nullopt;
   return complaint_at(top, "title", -1,
                       "workload, command, topology, consistency_models, cpus and file_system are for "

@@ -172,8 +172,9 @@ Complaint check_faults(const Spot& top, const pb::RepeatedPtrField<proto::Fault>
     const proto::Fault& fault = faults.Get(i);
     if (fault.kind() == proto::Fault::CLOCK_JUMP && fault.jump_ms().empty())
       return complaint_at(top, "fault", i, "fault: CLOCK_JUMP needs jump_ms { min: .. max: .. }");
-    if (!fault.hosts().empty() && !has_server_block(top.message))
-      return complaint_at(top, "fault", i, "fault: hosts is only for scenarios of real servers");
+    if (!fault.hosts().empty() && types != MessageTypes::Known && !has_server_block(top.message))
+      return complaint_at(top, "fault", i,
+                          "fault: hosts is only for scenarios of real servers or external nodes");
     if (const std::string error = check_points(fault, types); !error.empty())
       return complaint_at(top, "fault", i, "fault: " + error);
     if (const std::string word = first_unknown_aim(fault, aims); !word.empty())

@@ -45,9 +45,10 @@ void Hosts<S>::die(Host& host, Duration down, Death death) {
   host.standing = {};
   clients_->host_died(host.id);
   // A system that simulates its own connections lets the peers find out by themselves.
-  constexpr bool kTellsPeers = !requires { requires S::kDiesSilently; };
+  bool tells_peers = true;
+  if constexpr (requires { S::dies_silently(parts_.plan); }) tells_peers = !S::dies_silently(parts_.plan);
   for (const Host& peer : hosts_)
-    if (kTellsPeers && peer.id != host.id) parts_.network.hang_up(host.id, host.life, peer.id);
+    if (tells_peers && peer.id != host.id) parts_.network.hang_up(host.id, host.life, peer.id);
   if (down.ns >= 0) plan(host, parts_.queue.now() + down, EventKind::Start);
 }
 

@@ -153,8 +153,9 @@ class Quick(Sites):
                                   ("--each-site --site-filter nowhere", 2, "passes no site to strike")):
             with self.subTest(flags):
                 self.sim(f"run s.textproto {flags}", code=code, says=says)
-        self.sim("run -w echo --each-site", [*NODE, "echo", ""], 65, "only scenarios of real servers")
-        self.sim("run -w echo --at-site none", [*NODE, "echo", ""], 65, "only to scenarios of real servers")
+        self.sim("run -w echo --time-limit 1 --each-site", [*NODE, "echo", ""], 2, "passes no site to strike")
+        (self.directory / "own.textproto").write_text('title: "t" clients { script: NEXT }')
+        self.sim("run own.textproto --each-site", code=65, says="only scenarios of real programs")
         for block, says in (('fault { kind: PARTITION aim_at: "site" }', "requires CRASH"),
                             ('fault { kind: CRASH aim_at: ["site", "sync"] }', "other aims"),
                             ('at_site: "crash"', "at_site: .* not FAULT@SITE"),
