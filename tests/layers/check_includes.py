@@ -1,12 +1,14 @@
 """Fails where a file includes what its folder may not use. Usage: check_includes.py ROOT"""
 
+import collections
 import pathlib
 import re
 import sys
 
 sys.dont_write_bytecode = True
 
-from layers import LAYERS, SIM_STACK, layer_of, sim_level_of  # noqa: E402
+from layers import (EXTERNAL_MODULES_MAX, EXTERNAL_STACK, LAYERS, LINUX_INTERFACE, SIM_STACK, layer_of,  # noqa: E402
+                    sim_level_of)
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 C_HEADERS_OF_CPP = re.compile(r"\w+")  # no dot, no slash: the standard library
@@ -49,6 +51,28 @@ def stack_reason(path, header):
     return f"sim/{SIM_STACK[own]} lies below sim/{SIM_STACK[other]}; move the shared declarations down"
 
 
+def external_reason(path, header):
+    """Why a file of sim/external may not include another one; None if it may."""
+    if layer_of(path) != "sim/external" or layer_of(header) != "sim/external":
+        return None
+    own, (other, *rest) = pathlib.PurePosixPath(path).parts[2], header.split("/")[2:]
+    if own not in EXTERNAL_STACK or other not in EXTERNAL_STACK:
+        return "put the file into a folder of EXTERNAL_STACK in tests/layers/layers.py"
+    if EXTERNAL_STACK.index(other) > EXTERNAL_STACK.index(own):
+        return f"sim/external/{own} lies below sim/external/{other}; move the shared declarations down"
+    if other == "linux" and own != "linux" and "/".join(rest) not in LINUX_INTERFACE:
+        return f"other folders see only {', '.join(LINUX_INTERFACE)} of sim/external/linux"
+    return None
+
+
+def crowded_folders(files):
+    """Sentences, one for each folder of sim/external that has too many modules."""
+    modules = {path.with_suffix("") for path in files if layer_of(path) == "sim/external"}
+    counts = collections.Counter(module.parent for module in modules)
+    return [f"{folder} has {count} modules; give a subject a folder of its own"
+            for folder, count in sorted(counts.items()) if count > EXTERNAL_MODULES_MAX]
+
+
 def port_reason(path, header):
     """Why code that the ports use may not include a port; None if it may."""
     if str(path).startswith(("real/scripts/", "real/redis/", "real/api/")) and header.startswith("real/edges/"):
@@ -64,7 +88,7 @@ def check_file(root, path):
     for number, line in enumerate(text.splitlines(), start=1):
         match = INCLUDE.match(line)
         reason = match and (forbidden_reason(layer, match.group(1), match.group(2)) or stack_reason(path, match.group(2))
-                            or port_reason(path, match.group(2)))
+                            or external_reason(path, match.group(2)) or port_reason(path, match.group(2)))
         if reason:
             found.append(f"{path}:{number}: forbidden include of {match.group(2)}: {reason}")
     return found
@@ -82,7 +106,7 @@ def sources(root):
 def main():
     root = pathlib.Path(sys.argv[1])
     files = list(sources(root))
-    found = [sentence for path in files for sentence in check_file(root, path)]
+    found = [sentence for path in files for sentence in check_file(root, path)] + crowded_folders(files)
     print("\n".join(found + [f"{len(files)} files, {len(found)} forbidden includes"]))
     return 1 if found or not files else 0
 

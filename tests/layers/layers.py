@@ -55,6 +55,13 @@ EVERYTHING = CORE + ("core", "sim", "sim/pawl", "real", "checker", "bench")
 SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world", "client", "run", "explore", "search",
              "isolation", "evidence", "cli", "workload")
 
+# The folders of sim/external, from the bottom up. Each may include those before it.
+EXTERNAL_STACK = ("base", "disk", "net", "linux", "host", "workloads", "clients", "maelstrom", "run", "cli")
+# The headers of sim/external/linux that the folders above it may include.
+LINUX_INTERFACE = ("process.h", "host_ipc.h", "site_call.h")
+# A folder of sim/external with more modules has more than one job.
+EXTERNAL_MODULES_MAX = 30
+
 LAYERS = {
     "core/base": Layer(forbidden=IMPURE_HEADERS),
     "core/clock": Layer(pawl=("core/base",), forbidden=IMPURE_HEADERS),
