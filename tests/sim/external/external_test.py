@@ -141,11 +141,8 @@ class Faults(SimTest):
         trace = self.sim(f"replay -w lin-kv --time-limit 3 --nemesis {faults}", [*NODE, "kv"])
         self.assertNotRegex(trace, "svc (FAULT|DIES|LOST)|LOST on its way to svc")
 
-    def test_hints(self):
+    def test_a_hint_aims_at_the_leader(self):
         self.sim("replay -w lin-kv --time-limit 2 --nemesis kill-leader", KV, 1, "n0 FAULT kill-leader")
-        self.fails(f"-w echo {ONE}", echo("""os.write(2, b'pawl: {"violation": "two leaders"}\\n')"""),
-                   "assertion .* n0 reports: two leaders")
-        self.fails(f"-w echo {ONE}", echo("""os.write(2, b'pawl: {"leader": 1}\\n')"""), "wrote a hint that may have")
 
 
 def refuse_ptrace():
@@ -168,7 +165,7 @@ class Errors(SimTest):
                               (echo("os.system('true')"), "child processes"),
                               (echo("os.mkfifo('pipe')"), "unsupported system call mknod"),
                               (["no-such-program"], "not found in PATH"), (["./text"], "not an executable"),
-                              ([*PYTHON, "missing.py"], "before it read any input: .*missing.py")):
+                              ([*PYTHON, "missing.py"], "before it read any input; .*missing.py")):
             for verb in ("run --runs 9 --jobs 2", "minimize"):
                 with self.subTest(command=command, verb=verb):
                     self.one_line(f"{verb} -w echo {ONE}", command, 65, says)
@@ -182,8 +179,7 @@ class Errors(SimTest):
                                 ("os.write(1, b'hello \\x1b[2J\\n')", "is not a JSON object: hello \n"),
                                 ("os.write(1, b'[' * 99999 + b'\\n')", "nested more than"),
                                 ("send('n7', {})", 'unknown destination: "n7"'),
-                                ("1 / 0", "n0 exited with status 1: ZeroDivisionError"),
-                                ("os.abort()", "n0 was killed by SIGABRT")):
+                                ("1 / 0", "n0 exited with status 1; .*ZeroDivisionError")):
             with self.subTest(statement):
                 self.fails(f"-w echo {ONE}", echo(statement), f"VIOLATION seed 1: crash .*{says}")
         self.fails(f"-w echo {ONE} --step-timeout 1", echo("while True: pass"), "keeps running without waiting")

@@ -79,9 +79,6 @@ for line in sys.stdin:
     message = json.loads(line)
     me, body = message["dest"], message["body"]
     client, request = body.get("client", message["src"]), body.get("request", body)
-    if LIE in ("all-lead-one-term", "each-leads-a-term"):
-        term = 4 if LIE == "all-lead-one-term" else int(me[1:])
-        print("pawl:", json.dumps({"leader": True, "term": term}), file=sys.stderr)
     if request["type"] in ("init", "topology"):
         result = {}
     elif me == "n1" and LIE == "n1-falls-silent" and time.monotonic() > began + 0.5:

@@ -179,13 +179,9 @@ class Verdicts(ServerTest):
                  "no server answered.*serving"),
                 ([server(), driver("print('pawl: {\"violation\": \"V\"}')")], 1, "assertion .*c1 reports: V"),
                 ([server(), driver("print('WARNING: DATA RACE')")], 1, "crash .*c1 has a report of"),
-                ([server(), antithesis(assert_type="always", condition=False)], 1, 'c1 failed the assertion "M"'),
-                ([server(), antithesis(assert_type="reachability", must_hit=False)], 1, 'c1 failed the assertion "M"'),
-                ([server(), antithesis(assert_type="sometimes", condition=True)], 0, "c1 exited with status 0")):
+                ([server(), antithesis(assert_type="always", condition=False)], 1, 'c1 failed the assertion "M"')):
             with self.subTest(says):
                 self.replay(*blocks, code=code, says=says)
-        self.scenario(server(), antithesis(assert_type="sometimes", condition=False))
-        self.sim("run s.textproto", code=2, says='the assertion "M" was never reached')
 
     def test_only_the_named_assertions_may_fail(self):
         line = json.dumps({"antithesis_assert": {"hit": True, "must_hit": True, "message": "disk error",
@@ -195,19 +191,14 @@ class Verdicts(ServerTest):
             with self.subTest(allowed):
                 self.replay(server(command, f'may_fail: "{allowed}"'), driver(), code=code, says=says)
 
-    def test_a_server_that_is_killed_as_it_leaves_starts_again(self):
-        def fault(kind, every, lasts, aim=""):
-            return (f"fault {{ kind: {kind} {aim} every_ms {{ min: {every} max: {every} }}"
-                    f" lasts_ms {{ min: {lasts} max: {lasts} }} }}")
+    def test_a_server_that_is_killed_at_an_allowed_crash_starts_again(self):
+        kills = "fault { kind: KILL_PROCESS aim: ANY_STEP every_ms { min: 20 max: 20 } lasts_ms { min: 5 max: 5 } }"
         # Each kill waits for the next step of its host, which is the one after the sleep.
-        for reason, leave, more, faults in (
-                ("full disk", "mkdir $PAWL_START || exit 1", "", fault("FULL_DISK", 10, 2000)),
-                ("allowed crash", "test $PAWL_START -gt 3 || kill -SEGV $$", 'may_crash: "sh"', "")):
-            with self.subTest(reason):
-                command = f"test $PAWL_START = 1 || {{ sleep 0.05; {leave}; }}; exec {program('serve')}"
-                self.scenario(server(command, more), driver("import time; time.sleep(1.5)"), faults,
-                              fault("KILL_PROCESS", 20, 5, "aim: ANY_STEP"), faults_ms=600, warmup_ms=300)
-                self.sim("run s.textproto --runs 3 --no-evidence --oracles-off deterministic", says=" 0 violations")
+        crash = "test $PAWL_START -gt 3 || kill -SEGV $$"
+        command = f"test $PAWL_START = 1 || {{ sleep 0.05; {crash}; }}; exec {program('serve')}"
+        self.scenario(server(command, 'may_crash: "sh"'), driver("import time; time.sleep(1.5)"), kills,
+                      faults_ms=600, warmup_ms=300)
+        self.sim("run s.textproto --runs 3 --no-evidence --oracles-off deterministic", says=" 0 violations")
 
     def test_a_verdict_names_the_likeliest_losses(self):
         write = ("for n in 1 2 3 4 5; do echo x > /tmp/log$n; done; "

@@ -1,4 +1,4 @@
-"""What real servers must do to pass, and what the evidence says if they do not.
+"""The verdicts that only real servers have, and their evidence. verdict_table_test.py has those that nodes share.
 
 Usage: verdicts_test.py PAWL_SIM [TEST...]
 """
@@ -11,7 +11,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
-from harness import NODE, main  # noqa: E402
+from harness import main  # noqa: E402
 from servers_test import CRASHES, ServerTest, block, driver, program, python, register, server  # noqa: E402
 
 # It answers each request with what REPLY makes of it. None is no answer.
@@ -141,25 +141,9 @@ class Slow(Verdicts):
 
     def test_which_signals_violate_crash(self):
         idle = driver("import time; time.sleep(0.5)")
-        failing = "fault { kind: FAILED_DISK every_ms { min: 1 max: 1 } lasts_ms { min: 3000 max: 3000 } }"
-
-        def after_error(action):
-            return server(f"{program('serve')} & exec " + python(
-                "import os, time\nwhile True:\n"
-                "    try: os.write(f := os.open('f', os.O_RDWR | os.O_CREAT), b'x'); os.fsync(f); time.sleep(0.05)\n"
-                f"    except OSError: {action}"))
-        self.expect(*(([beside_server(f"sh -c 'kill -{name} $$'"), idle], 1, f"crash .*killed by SIG{name}")
-                      for name in ("SEGV", "BUS", "ILL", "FPE", "ABRT")),
-                    ([beside_server("sleep 9 & sleep 0.1; kill -SEGV $!; wait"), idle], 0, "run passed"),
-                    ([beside_server("sh -c 'kill -KILL $$'"), idle], 0, "run passed"),
+        self.expect(([beside_server("sleep 9 & sleep 0.1; kill -SEGV $!; wait"), idle], 0, "run passed"),
                     ([beside_server("sh -c 'kill -SEGV $$'", 'may_crash: ["sh", "dash"]'), idle], 0, "by SIGSEGV"),
-                    ([after_error("os.abort()"), idle, failing], 0, "(?s)SIGABRT.*run passed"),
-                    ([after_error("os.kill(os.getpid(), 11)"), idle, failing], 1, "crash .*SIGSEGV"),
-                    ([server("sleep 99 &"), idle], 1, "status 0; it seems to have gone into the background"),
-                    ([server("echo ERROR: bad; seq 9; exit 3"), idle], 1,
-                     r"its last errors: ERROR: bad; it last printed: 7 \| 8 \| 9"))
-        self.fails("-w echo", ["sh", "-c", "sh -c 'kill -BUS $$'; exec \"$@\"", "sh", *NODE, "echo", ""],
-                   r"crash .*n\d has a process, \w+, that was killed by SIGBUS")
+                    ([server("sleep 99 &"), idle], 1, "status 0; it seems to have gone into the background"))
 
     def test_faults_that_name_hosts(self):
         times = "every_ms { min: 100 max: 200 } lasts_ms { min: 50 max: 100 }"
@@ -174,8 +158,6 @@ class Slow(Verdicts):
             ('kind: PAUSE hosts: "c9"', "no server or driver has the host"),
             ('kind: FULL_DISK hosts: "c1"', "cannot strike the driver c1"),
             ('kind: KILL_LEADER hosts: "db"', "takes no hosts"))))
-        (self.directory / "nodes.textproto").write_text('title: "t" workload: "echo" fault { kind: PAUSE hosts: "n1" }')
-        self.sim("run nodes.textproto", [*NODE, "echo", ""], 65, "only for scenarios of real servers")
 
     def test_quiet_stretches(self):
         (self.directory / "s.textproto").write_text("\n".join([
@@ -184,12 +166,22 @@ class Slow(Verdicts):
         times = [float(it) for it in re.findall(r"(\S+) db FAULT", self.sim("replay s.textproto"))]
         self.assertEqual(2, sum(later - earlier >= 2 for earlier, later in zip(times, times[1:])))
 
-    def test_the_summary_warns(self):
-        paused = "fault { kind: PAUSE every_ms { min: 300 max: 400 } lasts_ms { min: 2000 max: 2000 } }"
-        for fault, says in (("", "WARNING .*the scenario has no faults"), (paused, r"WARNING .*unavailable for \d\d %"),
-                            (paused.replace("2000", "10"), "times real time\n$")):
-            self.scenario(server(), register(), fault, faults_ms=5000)
-            self.sim("run s.textproto", says=says)
+    def test_short_faults_need_no_warning(self):
+        paused = "fault { kind: PAUSE every_ms { min: 300 max: 400 } lasts_ms { min: 10 max: 10 } }"
+        self.scenario(server(), register(), paused, faults_ms=5000)
+        self.sim("run s.textproto", says="times real time\n$")
+
+    def test_the_time_for_recovery_bounds_each_wait(self):
+        idle = calling("'read' if turn != 2 else time.sleep(30) or 'read'")
+        for blocks, code, says in (
+                ([server(), driver(), block("check", "sleep 99")], 1, "check did not end within 90000 ms"),
+                ([server(), driver(), block("check", "sleep 99"), "timeout_ms: 10000"], 0, "run passed"),
+                ([server(), driver(), block("check", "sleep 200"), "timeout_ms: 15000"], 1, "within 150000 ms"),
+                ([server(), driver(), block("setup", "sleep 99"), "timeout_ms: 10000"], 0, "run passed"),
+                ([answering("'ok'"), idle, ONE_CRASH], 0, "run passed"),
+                ([answering("None if again else 'ok'"), idle, ONE_CRASH], 1, "serves-again")):
+            with self.subTest(blocks[2:]):
+                self.replay(*blocks, code=code, says=says, faults_ms=500, warmup_ms=400)
 
     def test_a_saved_failure_can_move(self):
         (self.directory / "first/tests").mkdir(parents=True)

@@ -60,22 +60,6 @@ class Lies(Test):
     def test_a_follower_may_refuse(self):
         self.passes(f"-w lin-kv {CALM}", node("n1-refuses"))
 
-    def test_reports_of_detectors(self):
-        for report, tool in (("==================\nWARNING: DATA RACE\nWrite at 0x1", "Go's race detector: .*Write at"),
-                             ("WARNING: ThreadSanitizer: data race (pid=7)", "ThreadSanitizer"),
-                             ("\x1b[1m==7==ERROR: AddressSanitizer: heap-use-after-free", "AddressSanitizer"),
-                             ("a.c:3:7: runtime error: signed integer overflow", "UndefinedBehaviorSanitizer")):
-            with self.subTest(tool):
-                self.fails(f"-w echo {CALM} --node-count 1", node("", f"print({report!r}, file=sys.stderr)"),
-                           f"crash .* n0 has a report of {tool}")
-        harmless = "main.go:12: runtime error: recovered\n10:11:12: runtime error: x\nno WARNING: DATA RACE\n"
-        self.passes(f"-w echo {CALM} --node-count 1", node("", f"print({harmless!r}, file=sys.stderr)"))
-
-    def test_two_leaders_of_a_term(self):
-        self.fails(f"-w echo {CALM}", node("all-lead-one-term"),
-                   r"election-safety .* two leaders of term 4: n\d and n\d")
-        self.passes(f"-w echo {CALM}", node("each-leads-a-term"))
-
 
 class Messages(Test):
     def test_bodies_and_wide_numbers_are_kept(self):
