@@ -135,7 +135,8 @@ class Table(SimTest):
         command = [*PYTHON, PROGRAM, kind, case.at_start, case.at_call]
         if kind == "node":
             programs = (f'workload: "g-set" command: {json.dumps(command)} nodes: {case.hosts}\n'
-                        'clients { script: "mixed" count: 2 think_us { min: 0 max: 200000 } }')
+                        'clients { script: "mixed" count: 2 think_us { min: 0 max: 200000 } }\n'
+                        'knob { name: "request_timeout_ms" min: 2000 max: 2000 }')
         else:
             hosts, client = [f"n{it}" for it in range(case.hosts)], shlex.join([*PYTHON, PROGRAM, "client"])
             programs = (f'server {{ hosts: {hosts} command: {json.dumps("exec " + shlex.join(command))} }}\n'
