@@ -67,6 +67,7 @@ constexpr std::string_view kExamples[] = {
     "watch-lock scheduler",
     "list-locks jobs/",
     "status",
+    "init",
     "health 2",
     "top 5",
     "member add 4",
