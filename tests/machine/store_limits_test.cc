@@ -72,11 +72,17 @@ TEST(StoreLimits, ValuesAndResponsesStopGrowing) {
 
 TEST(StoreLimits, ATransactionWritesAtMostEightMebibytes) {
   StoreStory story;
-  story.reply(SetKeyRequest{"", "k", filled(1U << 20U)});
-  const Step rewrite{AppendKeyRequest{"", "k", filled(1), 0}};
-  EXPECT_EQ(status_of(story.submit(repeated(9, rewrite))), "exhausted");
-  EXPECT_EQ(status_of(story.submit(repeated(8, rewrite))), "ok");
-  EXPECT_EQ(story.reply(GetKeyRequest{"", "k"}).entry->version, 9U);
+  const auto fill = [&](int count) {
+    std::vector<machine::Step> steps;
+    steps.reserve(static_cast<std::size_t>(count));
+    for (int key = 0; key < count; ++key)
+      steps.push_back(operation({AppendKeyRequest{"", std::to_string(key), filled(1), (1U << 20U) - 1}}));
+    return status_of(story.submit(transaction_of(std::move(steps))));
+  };
+  EXPECT_EQ(fill(9), "exhausted");
+  EXPECT_EQ(fill(8), "ok");
+  // Versions of one key share their bytes.
+  EXPECT_EQ(status_of(story.submit(repeated(9, {AppendKeyRequest{"", "0", filled(1), 0}}))), "ok");
 }
 
 TEST(StoreLimits, AnOffsetCountsAsPendingBytes) {

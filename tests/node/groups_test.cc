@@ -72,21 +72,20 @@ TEST(Groups, ShareOneWrite) {
   EXPECT_EQ(nodes.widest_write(), kGroups);
 }
 
-TEST(Groups, NamesOfSeveralRootsAreRefusedAlsoWhereTheyAreInOneGroup) {
+TEST(Groups, ASessionOfAnotherRootIsRefusedAlsoWhereItIsInTheSameGroup) {
   Nodes nodes = settled(1);
-  const auto together = [&](const std::string& one, const std::string& other) {
-    const auto step = [](const std::string& name) {
-      return machine::SequenceReserve{name, 1, machine::OnMissing::Create};
-    };
-    return nodes.call(1, machine::Request{{}, machine::Transaction{{}, {step(one), step(other)}}}).outcome;
+  const auto lock = [&](const std::string& name, std::optional<machine::Guard> session) {
+    return nodes
+        .call(1, machine::Request{{}, machine::LockAcquire{name, "me", seconds(60)}, std::move(session)})
+        .outcome;
   };
+  ASSERT_TRUE(lock("shop/session", std::nullopt).has_value());
+  const machine::Guard session{"shop/session", 1};
   for (int other = 0; other < 30; ++other)
-    EXPECT_EQ(together("a", std::to_string(other)).error(), several_roots());
+    EXPECT_EQ(lock(std::to_string(other), session), std::unexpected(several_roots()));
   // As the refusal advises.
-  EXPECT_TRUE(together("a{shop}", "{shop}b").has_value());
-  EXPECT_TRUE(together("shop/a", "shop/b").has_value());
-  const machine::Request guarded{{}, machine::SequenceDelete{"shop/a"}, machine::Guard{"lock", 1}};
-  EXPECT_EQ(nodes.call(1, guarded).outcome.error(), several_roots());
+  EXPECT_TRUE(lock("a{shop}", session).has_value());
+  EXPECT_TRUE(lock("shop/a", session).has_value());
 }
 
 TEST(Groups, PagesOverAllOfThemHoldEachNameOnceAndInOrder) {

@@ -297,7 +297,7 @@ TEST(Frame, SaysWhatIsWrongWithIt) {
   bad = good;
   bad[12] = 9;
   EXPECT_EQ(error_of({77}, bad), "frame: version 9, this node supports 7");
-  bad = good;
+  bad[12] = 7;
   bad[14] = 9;
   EXPECT_EQ(error_of({77}, bad), "frame: unknown kind 9");
   bad = good;
