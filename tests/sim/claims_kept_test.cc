@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/node/command.h"
 #include "core/node/group/group.h"
 #include "sim/choice/stream.h"
 #include "sim/pawl/oracle/rules.h"
@@ -20,7 +21,7 @@ machine::Lock claim(std::uint64_t token, ClusterTime ends) {
 struct ClaimsRig {
   /// The leader shows these claims after it applied entry `applied`, at `at` by all clocks.
   std::string show(std::vector<machine::Lock> claims, std::uint64_t applied, Duration at,
-                   std::uint64_t booked = 0) {
+                   std::uint64_t booked = 0, const node::Persist* persist = nullptr) {
     node::Options options;
     options.raft.self = NodeId{1};
     options.raft.members.voters = {NodeId{1}};
@@ -38,6 +39,7 @@ struct ClaimsRig {
                   .now = Instant{} + at,
                   .machine = machine,
                   .status = status,
+                  .persist = persist,
                   .events = events,
                   .replies = {}});
     return findings.is_clean() ? "" : findings.violation()->oracle;
@@ -88,6 +90,19 @@ TEST(ClaimsKept, TheBookForgetsWhatWasGivenBack) {
   // Twice a lease of a second, and a sixteenth.
   EXPECT_EQ(show_second(3, seconds(2) + milliseconds(2125)), "");
   EXPECT_EQ(show_second(4, seconds(2) + milliseconds(2126)), oracle::kBounds);
+}
+
+TEST(ClaimsKept, TheBookForgetsAnExpiryByItsEntrysQueueDeadline) {
+  const machine::Request expiry{{}, machine::LockRelease{.name = "n", .token = 1, .is_over = true}};
+  const Command command{.now = after(seconds(1)), .wall = {}, .requests = std::vector{expiry}};
+  node::Persist persist;
+  persist.log.append.emplace_back().index = LogIndex{2};
+  persist.log.append.back().command = std::make_shared<const Command>(command);
+  const Duration deadline = seconds(1) + command.rules.queue_time;
+  ClaimsRig rig;
+  EXPECT_EQ(rig.show({}, 1, seconds(1), 1, &persist), "");
+  EXPECT_EQ(rig.show({}, 3, deadline - nanoseconds(1), 1), "");
+  EXPECT_EQ(rig.show({}, 4, deadline, 1), oracle::kBounds);
 }
 
 }  // namespace

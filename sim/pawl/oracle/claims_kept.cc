@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "core/machine/commit/ledger.h"
 #include "core/node/command.h"
 #include "sim/pawl/oracle/rules.h"
 
@@ -25,23 +24,6 @@ std::uint64_t asked_between(const NodeStep& step, LogIndex before, LogIndex last
     if (entry == nullptr || entry->command == nullptr) continue;
     for (const machine::Request& request : entry->command->requests)
       count += std::holds_alternative<machine::LockAcquire>(request.operation) ? 1 : 0;
-  }
-  return count;
-}
-
-/// The leader tracks a lease until its own release of it is applied, even if the lease has ended earlier.
-std::uint64_t count_releases_in_flight(const NodeStep& step) {
-  std::uint64_t count = 0;
-  // For the book, entries from the oldest queued request on are still in flight.
-  const auto& queue = step.machine.machine().ledger().queue();
-  const LogIndex first = queue.empty() ? step.status.applied.next() : LogIndex{queue.begin()->second->index};
-  for (LogIndex at = first; at <= step.status.raft.last; at = at.next()) {
-    const raft::Entry* entry = step.machine.raft().entry_at(at);
-    if (entry == nullptr || entry->command == nullptr) continue;
-    for (const machine::Request& request : entry->command->requests.others()) {
-      const auto* release = std::get_if<machine::LockRelease>(&request.operation);
-      count += release != nullptr && release->is_over ? 1 : 0;
-    }
   }
   return count;
 }
@@ -74,6 +56,7 @@ void ClaimsKept::stepped(const NodeStep& step) {
     if (step.status.is_applying || at == kNever) at = step.status.is_applying ? kNever : step.now;
   const bool is_first = leader.life != step.life || leader.term != raft.term;
   if (step.status.is_applying) {
+    if (!is_first) note_entries(step, leader);
     // After slow work a claim can enter the book now, and be gone when the entry is complete.
     std::vector<machine::Row> rows;
     if (!is_first) step.machine.machine().locks().append_rows(rows);
@@ -85,19 +68,24 @@ void ClaimsKept::stepped(const NodeStep& step) {
     return;
   }
   if (is_first) leader = {.life = step.life, .term = raft.term};
-  note_renewals(step, leader);
+  note_entries(step, leader);
   if (is_first || leader.applied != step.status.applied) count(step, leader, is_first);
   check_book(step, leader);
 }
 
-/// Who asks for a longer lease may be told so, whatever becomes of that.
-void ClaimsKept::note_renewals(const NodeStep& step, Leader& leader) {
+void ClaimsKept::note_entries(const NodeStep& step, Leader& leader) {
   if (step.persist == nullptr) return;
   for (const raft::Entry& entry : step.persist->log.append) {
     if (entry.command == nullptr) continue;
-    for (const machine::Request& request : entry.command->requests)
+    Expiries expiries{entry.index, entry.command->now + entry.command->rules.queue_time};
+    for (const machine::Request& request : entry.command->requests.others()) {
+      // Who asks for a longer lease may be told so, whatever becomes of that.
       if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation))
         leader.longest = std::max(leader.longest, in_log(renew->lease));
+      const auto* release = std::get_if<machine::LockRelease>(&request.operation);
+      expiries.count += release != nullptr && release->is_over ? 1 : 0;
+    }
+    if (expiries.count > 0) leader.expiries.push_back(expiries);
   }
 }
 
@@ -136,17 +124,19 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
   leader.claims = std::move(claims);
 }
 
-/// What was given back stays in the book until its lease would have been over in the log.
+/// What was given back stays in the book until its lease would have been over in the log. What the leader has
+/// ended stays until no request up to that entry can still wait for a transaction, by the log's own times.
 void ClaimsKept::check_book(const NodeStep& step, Leader& leader) const {
-  // The book forgets an ended lease only when the requests queued before its end have run.
-  if (step.status.store.queued > 0)
-    for (auto& [at, count] : leader.ended) at = step.now;
+  while (!leader.expiries.empty() && leader.expiries.front().index <= step.status.applied &&
+         leader.expiries.front().deadline <= step.status.applied_time)
+    leader.expiries.pop_front();
   // Meanwhile nobody looks into the book.
   if (step.status.disk_is_full || step.status.raft.is_handing_over) return;
   if (step.status.booked_leases <= leader.claims.size()) return;
   while (!leader.ended.empty() && leader.ended.front().first + leader.longest < step.now)
     leader.ended.pop_front();
-  std::uint64_t most = leader.claims.size() + count_releases_in_flight(step);
+  std::uint64_t most = leader.claims.size();
+  for (const Expiries& it : leader.expiries) most += it.count;
   for (const auto& [at, count] : leader.ended) most += count;
   if (step.status.booked_leases > most)
     findings_->violated(oracle::kBounds, fmt::format("node {} tracks {} leases, but at most {} can be active",

@@ -20,6 +20,12 @@ class ClaimsKept {
   void stepped(const NodeStep& step);
 
  private:
+  struct Expiries {
+    LogIndex index;
+    /// By then every request of the entry, and of those before it, has run or was refused.
+    ClusterTime deadline;
+    std::uint64_t count = 0;
+  };
   /// What a leader has shown since it leads: every one begins a book of its own.
   struct Leader {
     std::uint64_t life = 0;
@@ -28,11 +34,13 @@ class ClaimsKept {
     std::set<machine::LockRowKey> claims{};
     /// How many of them ended, and when.
     std::deque<std::pair<Instant, std::uint64_t>> ended{};
+    /// The entries in which it has ended leases, for as long as it may still track those.
+    std::deque<Expiries> expiries{};
     /// The longest that a lease may go on in the log.
     Duration longest{};
   };
 
-  static void note_renewals(const NodeStep& step, Leader& leader);
+  static void note_entries(const NodeStep& step, Leader& leader);
   void count(const NodeStep& step, Leader& leader, bool is_first);
   void check_book(const NodeStep& step, Leader& leader) const;
 
