@@ -6,8 +6,8 @@ pawl_library(pawl_under_test
   wire/byte_forms.cc wire/lies.cc wire/round_trip.cc wire/stored_versions.cc
   client/chronicle.cc client/listings.cc client/locks.cc client/malformed.cc client/scripts.cc
   client/pipelines.cc client/renewals.cc client/session.cc client/strange_keys.cc client/transactions.cc
-  model/answered.cc model/locks.cc model/model.cc model/roots.cc model/sequences.cc
-  oracle/answers.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_order.cc oracle/lock_service.cc
+  store/counters.cc store/idempotency_records.cc store/lock_model.cc store/retries.cc store/roots.cc store/sequence_model.cc store/validity.cc
+  oracle/refusal_causes.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_order.cc oracle/lock_service.cc
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
   oracle/disk_growth.cc oracle/lease_grace.cc oracle/lease_promises.cc oracle/member_changes.cc oracle/pipeline_order.cc
   oracle/farewell.cc oracle/precedence.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc oracle/zone_spread.cc
@@ -38,10 +38,10 @@ pawl_together(pawl-sim "^(main|cli/)")
 # What every step of a node passes through is one file to the compiler, which then can join it.
 set_source_files_properties(
   disk_image.cc folder.cc group_steps.cc impatient_operator.cc node.cc phases.cc system.cc system_oracles.cc
-  oracle/answers.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
+  oracle/refusal_causes.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
   oracle/promises.cc oracle/quotas.cc
   PROPERTIES UNITY_GROUP step)
-pawl_together(pawl_under_test "^audit/" "^client/" "^oracle/" "^restore/" "^scenario/" "^store/(generator|stream_workloads|watcher|workloads)" "^store/"
-              "^(wire/|log_files|render|tell|model/(answered|model|roots))")
+pawl_together(pawl_under_test "^audit/" "^client/" "^oracle/" "^restore/" "^scenario/" "^store/(generator|stream_workloads|watcher|workloads)" "^store/(counters|idempotency_records|lock_model|roots|validity)" "^store/"
+              "^(wire/|log_files|render|tell)")
 set_target_properties(pawl_under_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 include(whole_program)

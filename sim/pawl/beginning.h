@@ -10,6 +10,7 @@
 #include "core/base/ids.h"
 #include "core/machine/stored_state.h"
 #include "core/raft/entry.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 
@@ -27,6 +28,21 @@ struct Beginning {
   std::vector<machine::Sequence> sequences;
 
   raft::LogPosition last() const { return {index.value == 0 ? Term{} : term, index}; }
+  machine::MachineHead head() const {
+    machine::MachineHead head;
+    head.next_incarnation = next_incarnation;
+    head.floor = floor;
+    head.next_order = next_order;
+    return head;
+  }
+  /// With only the sequences of one group.
+  Beginning of_group(GroupId group, std::uint64_t groups) const {
+    Beginning part = *this;
+    std::erase_if(part.sequences, [&](const machine::Sequence& it) {
+      return model::group_of_name(it.name, groups) != group;
+    });
+    return part;
+  }
   bool is_nothing() const {
     return term == Term{} && index == LogIndex{} && next_incarnation == 1 && floor == 0 && next_order == 1 &&
            sequences.empty();

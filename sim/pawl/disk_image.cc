@@ -20,9 +20,7 @@ DiskImage::DiskImage(const Beginning& beginning, std::uint64_t folder)
   rows_.applied = beginning.index;
   hard_.term = beginning.term;
   if (beginning.is_nothing()) return;
-  rows_.head.next_incarnation = beginning.next_incarnation;
-  rows_.head.floor = beginning.floor;
-  rows_.head.next_order = beginning.next_order;
+  rows_.head = beginning.head();
   for (const machine::Sequence& sequence : beginning.sequences)
     rows_.sequences.insert_or_assign(sequence.name, sequence);
 }
@@ -138,8 +136,7 @@ void DiskImage::flush_rows(PersistSeq seq) {
 void DiskImage::Rows::apply(const node::RowsWrite& rows) {
   rows.changes.for_each([&](const auto& change) { apply(change); });
   if (version_bytes)
-    for (const pawl::store::VersionChanges& it : rows.changes.versions())
-      version_bytes->apply(it, rows.may_pack);
+    for (const pawl::store::VersionChanges& it : rows.changes.versions()) version_bytes->apply(it);
   applied = rows.applied;
   applied_time = rows.applied_time;
 }

@@ -12,6 +12,7 @@ namespace {
 void order_other_voters(const raft::Configuration& now, std::uint64_t voters_min,
                         std::vector<node::Input>& inputs, Choices& choices) {
   raft::Configuration target;
+  target.level = now.level;
   bool demotes = false;
   for (const NodeId member : now.members()) {
     const bool votes = !choices.chance("orders.learner", 300'000);

@@ -335,7 +335,7 @@ bool PawlNode::is_lost(NodeId node) const {
 void PawlNode::demote(const raft::Configuration& now, std::vector<node::Input>& inputs,
                       Choices& choices) const {
   const std::uint64_t kept = choices.choose("members.kept", now.voters.size());
-  raft::Configuration target{.voters = {}, .outgoing = {}, .learners = now.learners};
+  raft::Configuration target{.voters = {}, .outgoing = {}, .learners = now.learners, .level = now.level};
   for (std::uint64_t place = 0; place < now.voters.size(); ++place) {
     const bool votes_on = place == kept || choices.choose("members.votes", 2) == 0;
     (votes_on ? target.voters : target.learners).push_back(now.voters[place]);

@@ -160,7 +160,7 @@ struct Plan : RunPlan {
   /// Most requests of the store scripts go to a ranged space.
   bool uses_ranges = false;
   bool has_bystanders = false;
-  /// An operator raises the feature level during the run.
+  /// The cluster begins at the oldest feature level, and an operator raises it during the run.
   bool upgrades = false;
   bool draws_boundaries = false;
   /// Oracles try out copies of groups, rows and memberships (audit/node_audit.h).

@@ -16,7 +16,6 @@
 #include "sim/base/strikes.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/client/session.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/cost.h"
 #include "sim/pawl/oracle/judgement.h"
 #include "sim/pawl/oracle/responses.h"
@@ -204,18 +203,10 @@ Digest what_lies_there(const DiskImage& image) {
 
 }  // namespace
 
-Beginning beginning_of(GroupId group, const Plan& plan) {
-  Beginning beginning = plan.beginning;
-  std::erase_if(beginning.sequences, [&](const machine::Sequence& it) {
-    return model::group_of_name(it.name, plan.options.groups) != group;
-  });
-  return beginning;
-}
-
 Folder Pawl::first_folder(const Plan& plan) {
   std::vector<DiskImage> groups;
   for (GroupId group; group.value < plan.options.groups; group = group.next())
-    groups.emplace_back(beginning_of(group, plan));
+    groups.emplace_back(plan.beginning.of_group(group, plan.options.groups));
   Folder folder(std::move(groups));
   if (plan.goes_through_bytes) folder.store_versions_as_bytes();
   if (plan.has_logs_of_bytes()) folder.create_journal(plan.idle_groups);
@@ -245,7 +236,7 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
     kept.free_form_max -= kept.free_form_max / 4;
     kept.time = kept.time + nanoseconds(kept.time.ns / 2);
     kept.answer_bytes_max *= 2;
-    if (boot.plan.uses_store()) kept.history_bytes *= 2;
+    kept.history_bytes *= 2;
   }
   std::vector<node::Boot> boots = boot.image.boot();
   if (options.evicts()) {
@@ -365,6 +356,7 @@ std::string Pawl::judge(const History& history, const Oracles& oracles, const Pl
     for (const sim::Oracles& group : oracles.groups()) all += std::invoke(figure_of, group);
     return all;
   };
+  const StoreOracle& store = oracles.store();
   const std::uint64_t leaders = sum([](const sim::Oracles& it) { return it.logs().leader_count(); });
   for (const Figure& figure :
        {Figure{"calls", counts.calls}, Figure{"acknowledged", counts.acknowledged},
@@ -373,12 +365,11 @@ std::string Pawl::judge(const History& history, const Oracles& oracles, const Pl
         Figure{"compactions", oracles.compactions()}, Figure{"snapshots", oracles.snapshots()},
         Figure{"changes", oracles.changes()}, Figure{"promises", sum(&sim::Oracles::promise_count)},
         Figure{"digests compared", sum(&sim::Oracles::digests_compared)},
-        Figure{"answers judged", sum(&sim::Oracles::answers_judged)}})
+        Figure{"answers judged", store.responses_checked()}})
     figures.push_back(figure);
-  if (const StoreOracle* store = oracles.store()) {
-    figures.push_back({"store responses", store->responses_checked()});
-    figures.push_back({"cross-group commits", store->order().commits_across_groups()});
-    figures.push_back({"watch events", store->events_checked()});
+  if (plan.uses_store()) {
+    figures.push_back({"cross-group commits", store.order().commits_across_groups()});
+    figures.push_back({"watch events", store.events_checked()});
   }
   if (const Cost* cost = oracles.cost()) {
     figures.push_back({"entries per 100 responses", cost->entries()});

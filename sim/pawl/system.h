@@ -30,9 +30,6 @@
 
 namespace pawl::sim {
 
-/// Where one group of the run begins: with the sequences that are its own.
-Beginning beginning_of(GroupId group, const Plan& plan);
-
 class Cost;
 class NodeAudit;
 class OldCluster;
@@ -58,8 +55,7 @@ class PawlOracles {
 
   /// By group.
   std::span<const Oracles> groups() const { return groups_; }
-  /// Null unless the plan uses the store.
-  const StoreOracle* store() const { return store_.get(); }
+  const StoreOracle& store() const { return *store_; }
   /// Null unless a script loses the cluster.
   OldCluster* old_cluster() const { return old_cluster_.get(); }
   Responses& responses() const { return *responses_; }

@@ -35,14 +35,15 @@ void mark_stamp(const StepSeen<Pawl>& step, const node::Persist* persist) {
 PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&findings), phases_(plan.hosts) {
   groups_.reserve(plan.options.groups);
   for (GroupId group; group.value < plan.options.groups; group = group.next()) {
-    groups_.emplace_back(plan.hosts, plan.options, beginning_of(group, plan), findings, group,
+    groups_.emplace_back(plan.hosts, plan.options, plan.beginning.of_group(group, plan.options.groups),
+                         findings, group,
                          Assumptions{plan.clock.drift_ppm_max, plan.has_ordered_links, plan.uses_store(),
                                      plan.service.keeps_leaders ? SimTime{} + plan.span.warmup : kSimNever});
     disks_.emplace_back(plan.hosts, &empty_);
   }
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
-  if (plan.uses_store()) store_ = std::make_shared<StoreOracle>(plan, findings);
-  if (plan.uses_store()) reply_order_ = std::make_shared<ReplyOrder>(findings);
+  store_ = std::make_shared<StoreOracle>(plan, findings);
+  reply_order_ = std::make_shared<ReplyOrder>(findings);
   if (OldCluster::is_needed_by(plan)) old_cluster_ = std::make_shared<OldCluster>(plan);
   responses_ = std::make_shared<Responses>(plan, findings);
   audit_ = std::make_shared<NodeAudit>(plan, findings);
@@ -69,8 +70,8 @@ void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, 
   }
   phases_.started(id, life);
   audit_->booted(host, node);
-  if (store_) store_->booted(id);
-  if (reply_order_) reply_order_->booted(id);
+  store_->booted(id);
+  reply_order_->booted(id);
   if (old_cluster_) old_cluster_->booted(host, folder);
   if (disk_growth_) disk_growth_->booted(id, node.node());
   if (!between_) return;
@@ -79,7 +80,7 @@ void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, 
 }
 
 void PawlOracles::stepped(const StepSeen<Pawl>& step) {
-  if (store_) store_->stepped(node_of(step.host), step.shown.wall, step.node.groups());
+  store_->stepped(node_of(step.host), step.shown.wall, step.node.groups());
   if (between_) {
     look_at_groups(step);
   } else {
@@ -87,13 +88,12 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
     for (const Answer<Pawl>& answer : step.effects.answer) replies_.push_back(&answer.reply);
     look_at(kFirstGroup, step);
   }
-  if (store_)
-    for (const Answer<Pawl>& answer : step.effects.answer) store_->answered(answer.reply);
+  for (const Answer<Pawl>& answer : step.effects.answer) store_->answered(node_of(step.host), answer.reply);
   responses_->stepped(node_of(step.host), step.node.groups(), step.node.slow_time());
   for (const Answer<Pawl>& answer : step.effects.answer) {
     responses_->answered(answer.reply.client);
     if (cost_) cost_->answered(answer.reply);
-    if (reply_order_) reply_order_->answered(answer.reply, store_->order().state().keys);
+    reply_order_->answered(answer.reply, store_->order().state().keys);
   }
   if (old_cluster_) old_cluster_->stepped(step.host, step.node.node(), store_->order());
   if (disk_growth_)
@@ -134,7 +134,6 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
                                 .slow_until = step.node.slow_until(),
                                 .follows = step.node.ended_stall()},
                                disks_[group.value]);
-  if (!store_) return;
   if (seen.is_new) store_->ephemeral().stepped(group, step.node.node().group(group), step.shown.monotonic);
   Oracles& oracles = groups_[group.value];
   store_->committed(group, oracles.logs(), seen.status,
@@ -148,7 +147,7 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
     const GroupStep& seen = step.node.groups()[group.value];
     if (!seen.is_new) continue;
     for (const node::FromClient& input : seen.asked) {
-      if (!store_) routing.given(group, input);
+      routing.given(group, input);
       groups_[group.value].asked(id, input);
     }
     replies_.clear();
@@ -158,8 +157,7 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
     }
     in_group(group, [&](Oracles&) { look_at(group, step); });
   }
-  if (!store_)
-    for (const Answer<Pawl>& answer : step.effects.answer) routing.answered(answer.reply);
+  for (const Answer<Pawl>& answer : step.effects.answer) routing.answered(answer.reply);
   routing.stepped(id);
   const GroupsStep all{.node = id,
                        .now = step.shown.monotonic,
@@ -215,14 +213,14 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
   audit_->asked(asked.content);
   if (precedence_) precedence_->asked();
   if (zone_spread_) zone_spread_->asked();
-  if (reply_order_ && asked.connection != node::kNoPipeline)
+  if (asked.connection != node::kNoPipeline)
     reply_order_->asked(node_of(host),
                         {client, asked.content, asked.when_not_leader, kNever, asked.connection});
-  if (store_)
-    store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content,
-                  asked.when_not_leader);
+  store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content,
+                asked.when_not_leader);
   if (!between_) return groups_.front().asked(node_of(host), {client, asked.content, asked.when_not_leader});
-  if (!store_) between_->routing.asked(node_of(host), client, asked.content);
+  // A pipeline holds requests and responses back, and repeats reads. ReplyOrder checks the outcome.
+  if (asked.connection == node::kNoPipeline) between_->routing.asked(node_of(host), client, asked.content);
   between_->repose.asked();
 }
 
@@ -259,15 +257,13 @@ void PawlOracles::answered(HostId, const Answer<Pawl>& answer) {
     case ErrorCode::FutureRevision: PAWL_SOMETIMES("answer.future-revision"); break;
     case ErrorCode::WrongType: PAWL_SOMETIMES("answer.wrong-type"); break;
     case ErrorCode::QuotaExceeded: PAWL_SOMETIMES("answer.quota-exceeded"); break;
-    case ErrorCode::Unsupported:
-      // StoreOracle knows the request.
-      if (store_) break;
-      [[fallthrough]];
+    // StoreOracle knows whether the request has met an import.
+    case ErrorCode::Unsupported: break;
     case ErrorCode::Unauthenticated:
     case ErrorCode::PermissionDenied:
     case ErrorCode::ScriptFailed:
-      findings_->violated(oracle::kModel, fmt::format("no simulated request should fail with {}",
-                                                      name(answer.reply.outcome.error().code)));
+      findings_->violated(oracle::kSerializable, fmt::format("no simulated request should fail with {}",
+                                                             name(answer.reply.outcome.error().code)));
   }
 }
 

@@ -1,7 +1,7 @@
 pawl_test(sim_parts_test choices_test.cc disk_image_test.cc disk_test.cc floors_test.cc network_test.cc plain_scenario_test.cc scenario_test.cc story_test.cc time_test.cc trace_test.cc
           LIBS pawl_under_test LABELS sim)
-pawl_test(sim_oracles_test answers_test.cc attention_test.cc between_groups_test.cc bounds_test.cc claims_kept_test.cc judgement_test.cc live_history_test.cc
-          log_book_test.cc oracles_test.cc promises_test.cc quotas_test.cc service_test.cc
+pawl_test(sim_oracles_test attention_test.cc between_groups_test.cc bounds_test.cc claims_kept_test.cc judgement_test.cc live_history_test.cc
+          log_book_test.cc oracles_test.cc promises_test.cc quotas_test.cc responses_test.cc service_test.cc
           lease_promises_test.cc member_changes_test.cc pipeline_order_test.cc
           LIBS pawl_under_test LABELS sim)
 if(PAWL_MARKS)

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "sim/choice/stream.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/oracle/ways.h"
 #include "sim/pawl/plan.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 namespace {
@@ -62,8 +62,9 @@ TEST(Routing, ARequestIsAnsweredByTheGroupOfItsRoot) {
   EXPECT_EQ(verdict_on_call(ask, {}, deleted), oracle::kRouting);
 }
 
-TEST(Routing, NamesOfSeveralRootsAreRefused) {
-  const node::Ask ask = machine::Request{{}, machine::SequenceDelete{"foo"}, machine::Guard{"door", 1}};
+TEST(Routing, ALockWithASessionOfAnotherRootIsRefused) {
+  const node::Ask ask =
+      machine::Request{{}, machine::LockAcquire{"foo", "", seconds(1), {}}, machine::Guard{"door", 1}};
   const machine::Outcome deleted = machine::Deleted{};
   EXPECT_EQ(verdict_on_call(ask, {}, std::unexpected(Error{ErrorCode::InvalidArgument, {}})), "");
   EXPECT_EQ(verdict_on_call(ask, {{GroupId{1}, deleted}}, deleted), oracle::kRouting);

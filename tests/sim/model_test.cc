@@ -1,14 +1,15 @@
 // Goal: the model and core/machine, written apart from each other, say the same. Method: random logs of
-// random requests under keys of every form, with times that expire keys and calendars that jump; every
-// outcome is compared, and every query as of every index.
-
-#include "sim/pawl/model/model.h"
+// random requests under keys of every form, in new and old clusters, with times that expire keys and
+// calendars that jump; every outcome is compared, and queries after the last entry.
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
 #include "core/machine/requests/request_key.h"
 #include "core/machine/state_machine.h"
+#include "sim/pawl/store/read_checks.h"
+#include "sim/pawl/store/serial_order.h"
+#include "sim/pawl/store/validity.h"
 
 namespace pawl::sim {
 namespace {
@@ -51,7 +52,7 @@ std::optional<std::string> any_key() {
       const int milliseconds = *rc::gen::inRange(0, 14);
       std::snprintf(key, sizeof key, "00000000-%04X-7000-8%03x-000000000000",
                     static_cast<unsigned>(milliseconds), static_cast<unsigned>(*rc::gen::inRange(0, 2)));
-      return key;
+      return *rc::gen::inRange(0, 4) == 0 ? machine::kPortKeyMark + std::string(key) : key;
     }
   }
 }
@@ -154,16 +155,23 @@ machine::Query any_query() {
   return list;
 }
 
+Beginning any_beginning() {
+  Beginning beginning;
+  if (*rc::gen::inRange(0, 4) == 0) beginning.floor = INT64_MAX - *rc::gen::inRange<std::uint64_t>(0, 12);
+  if (*rc::gen::inRange(0, 8) == 0)
+    beginning.next_order = INT64_MAX - *rc::gen::inRange<std::uint64_t>(0, 12);
+  return beginning;
+}
+
 RC_GTEST_PROP(Model, SaysWhatTheMachineSays, ()) {
-  model::Model model(kFirstGroup, Beginning{});
-  machine::StateMachine machine;
-  std::vector<machine::StateMachine> past;
+  Findings findings;
+  WriteChecks writes(kShort.answer_bytes_max, findings);
+  SerialOrder order(node::Options{}, any_beginning(), writes, findings);
   ClusterTime now;
   WallTime wall{milliseconds(1).ns};
   const int entries = *rc::gen::inRange(1, 30);
   Retention kept = kShort;
   for (std::uint64_t index = 1; index <= static_cast<std::uint64_t>(entries); ++index) {
-    past.push_back(machine);
     // Keys are forgotten within nanoseconds here, and leases end after a tenth of a second.
     now = now + nanoseconds(*rc::gen::inRange<std::int64_t>(0, 30));
     if (*rc::gen::inRange(0, 3) == 0) now = now + milliseconds(*rc::gen::inRange<std::int64_t>(0, 150));
@@ -180,19 +188,17 @@ RC_GTEST_PROP(Model, SaysWhatTheMachineSays, ()) {
       RC_ASSERT(model::is_valid(request, machine::RequestLimits{}) == machine::validate(request).has_value());
       if (model::is_valid(request, machine::RequestLimits{})) requests.push_back(request);
     }
-    std::vector<machine::Outcome> expected;
-    machine.apply({LogIndex{index}, now, wall, kept}, requests, expected);
-    const auto outcomes = model.apply({kFirstGroup, LogIndex{index}, now, wall, kept}, requests);
-    RC_ASSERT(outcomes.size() == expected.size());
-    for (std::size_t i = 0; i < expected.size(); ++i) RC_ASSERT(model::is_same(outcomes[i], expected[i]));
+    for (const Request& request : requests) writes.received(request, order.state().serial());
+    const Command command{.now = now, .wall = wall, .retention = kept, .requests = requests};
+    order.apply(kFirstGroup, &command, [](const CommittedEntry&) {});
+    if (!findings.is_clean()) RC_FAIL(findings.violation()->detail);
   }
-  past.push_back(machine);
   for (int i = 0; i < 12; ++i) {
     const machine::Query query = any_query();
     RC_ASSERT(model::is_valid(query, machine::RequestLimits{}) == machine::validate(query).has_value());
     if (!model::is_valid(query, machine::RequestLimits{})) continue;
-    for (std::uint64_t index = 0; index < past.size(); ++index)
-      RC_ASSERT(model::is_same(model.query(query, LogIndex{index}), past[index].query(query)));
+    const machine::Outcome response = order.replay(kFirstGroup).machine().query(query);
+    RC_ASSERT(check_read(order.state(), query, {order.state().serial()}, response) == "");
   }
 }
 
@@ -243,23 +249,6 @@ TEST(Model, KnowsTheLimitsThatANodeWasGiven) {
   EXPECT_FALSE(both(machine::Query{machine::SequenceList{"pppp", "aaaaa", 2}}));
   EXPECT_FALSE(both(machine::Query{machine::SequenceList{"pppp", "aaaa", 3}}));
   EXPECT_FALSE(both(machine::Query{machine::SequenceGet{"nnnnn"}}));
-}
-
-TEST(Model, KeepsWhatIsStillAskedFor) {
-  model::Model model(kFirstGroup, Beginning{});
-  const std::vector<Request> next{
-      {std::nullopt, machine::SequenceReserve{"n", 1, machine::OnMissing::Create}}};
-  for (std::uint64_t index = 1; index <= 100; ++index) {
-    model.keep_from(LogIndex{index > 50 ? 50U : 0U});
-    (void)model.apply({kFirstGroup, LogIndex{index}, {}, {}}, next);
-  }
-  const auto current_at = [&](std::uint64_t index) {
-    return std::get<machine::Found>(*model.query(machine::SequenceGet{"n"}, LogIndex{index}))
-        .sequence.current;
-  };
-  EXPECT_EQ(current_at(50), 50);
-  EXPECT_EQ(current_at(51), 51);
-  EXPECT_EQ(current_at(100), 100);
 }
 
 }  // namespace

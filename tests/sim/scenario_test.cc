@@ -38,13 +38,19 @@ TEST(Scenario, TheSmallestHasDefaults) {
   EXPECT_TRUE(plan.faults.empty());
 }
 
-TEST(Scenario, StoreScriptsRefuseWhatTheirModelLacks) {
-  const std::string store = "title: \"t\"\nclients { script: KEY_WRITER }\n";
-  EXPECT_EQ(error_in(store + "clients { script: WATCHER }"), "none");
-  EXPECT_EQ(error_in(store + "clients { script: NEXT }"), "none");
-  EXPECT_TRUE(error_in(store + "clients { script: FREE_KEYS }").contains("cannot be mixed"));
-  EXPECT_EQ(error_in(store + "clients { script: FREE_KEYS } cluster { store_percent: 50 }"), "none");
-  EXPECT_TRUE(error_in(store + "cluster { begins_late_percent: 5 }").contains("do not support"));
+TEST(Scenario, StoreScriptsGoWithEveryOtherFeature) {
+  for (const char* feature : {"clients { script: NEXT }", "clients { script: FREE_KEYS }",
+                              "clients { script: ODD_KEYS }", "cluster { begins_late_percent: 5 }",
+                              "cluster { lies_permille: 5 }", "cluster { upgrade_percent: 5 }"})
+    EXPECT_EQ(error_in(std::string("title: \"t\"\nclients { script: KEY_WRITER }\n") + feature), "none");
+}
+
+TEST(Scenario, OnlyARunThatUpgradesBeginsAtTheOldestLevel) {
+  const auto level_with = [](const std::string& cluster) {
+    return drawn(*Scenario::parse("f", kSmallestScenario + cluster), 1).options.raft.members.level;
+  };
+  EXPECT_EQ(level_with(""), kSupportedLevel);
+  EXPECT_EQ(level_with("cluster { upgrade_percent: 100 }"), kOldestLevel);
 }
 
 TEST(Scenario, AFaultIsAimedAtKnownCoveragePoints) {

@@ -10,6 +10,7 @@
 #include "core/machine/store/operations.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/idempotency_records.h"
 #include "sim/pawl/store/key_history.h"
 
 namespace pawl::sim {
@@ -33,6 +34,10 @@ EntryForecast::EntryForecast(const machine::StateMachine& state, const Command* 
     return;
   machine::Request request = std::move(command->requests.unpack().front());
   if (std::holds_alternative<machine::CommitOperation>(request.operation)) return;
+  // The entry may drop the record of a free-form key, and then run the request that the record has admitted.
+  if (request.key && !model::time_inside(*request.key) && state.answered().remembers(request) &&
+      command->now - *state.answered().oldest_free_form() > command->retention.time)
+    return;
   fits_full_quota_ = state.has_room_for_keys(request, kFullQuota);
   key_bytes_ = shared_key_bytes(state);
   // An expiry may delete it first.
@@ -97,8 +102,7 @@ std::string EntryForecast::check_deleted_sequence() const {
 /// The calendar never goes back, so it can be far ahead of the clocks that a restore compares with its own.
 std::string EntryForecast::check_last_write(LogIndex index) const {
   constexpr Duration kTolerance = seconds(30);
-  if (command_->rules.level < kIsolationLevel || command_->wall == calendar_ || command_->wall <= WallTime{})
-    return {};
+  if (command_->wall == calendar_ || command_->wall <= WallTime{}) return {};
   const bool lags = state_.calendar() - command_->wall > kTolerance;
   const WallTime written = state_.head().last_written();
   if (written != (lags ? command_->wall : state_.calendar())) return "the time of the last write is wrong";

@@ -7,7 +7,7 @@
 
 #include "checker/history/writer.h"
 #include "core/base/overloaded.h"
-#include "sim/pawl/model/branches.h"
+#include "sim/pawl/store/branches.h"
 
 namespace pawl::sim {
 namespace {

@@ -10,7 +10,7 @@
 #include "core/base/marks.h"
 #include "core/client/lock_wait.h"
 #include "sim/pawl/client/scripts.h"
-#include "sim/pawl/model/roots.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 namespace {

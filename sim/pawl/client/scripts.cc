@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "core/machine/store/operations.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/repose.h"
 #include "sim/pawl/restore/disasters.h"
+#include "sim/pawl/store/roots.h"
 #include "sim/pawl/store/workloads.h"
 #include "sim/pawl/store/workloads_edges.h"
 

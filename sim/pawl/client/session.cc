@@ -7,7 +7,7 @@
 #include "core/base/marks.h"
 #include "core/client/request_key.h"
 #include "sim/client/clients.h"
-#include "sim/pawl/model/roots.h"
+#include "sim/pawl/store/roots.h"
 #include "sim/world/clock.h"
 
 namespace pawl::sim {
@@ -47,6 +47,10 @@ const Plan& PawlSession::run() const { return clients_->plan(); }
 
 Guarded& PawlSession::guarded() const { return clients_->history().guarded(); }
 
+FeatureLevel PawlSession::level() const {
+  return clients_->oracles().groups().front().logs().committed_members().level;
+}
+
 Term PawlSession::newest_term(const std::string& name) const {
   return clients_->oracles().groups()[model::group_of_name(name, run().options.groups).value].newest_term();
 }
@@ -55,7 +59,7 @@ const std::optional<machine::Outcome>& PawlSession::outcome_of(std::int64_t call
   return clients_->history().chronicle().calls()[static_cast<std::size_t>(call)].outcome;
 }
 
-const StoreOracle& PawlSession::store_oracle() const { return *clients_->oracles().store(); }
+const StoreOracle& PawlSession::store_oracle() const { return clients_->oracles().store(); }
 
 const PawlOracles& PawlSession::oracles() const { return clients_->oracles(); }
 

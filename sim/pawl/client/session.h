@@ -45,7 +45,6 @@ class PawlSession final : public Session {
   void await_all();
   /// Of a call that newest_call() named; none until it has ended.
   const std::optional<machine::Outcome>& outcome_of(std::int64_t call) const;
-  /// Only for store scripts.
   const StoreOracle& store_oracle() const;
   /// For the scripts that lose the cluster, and for those that end a run.
   const PawlOracles& oracles() const;
@@ -54,6 +53,8 @@ class PawlSession final : public Session {
   const Plan& run() const;
   /// Then the names of one request must have one root.
   bool has_groups() const { return run().options.groups > 1; }
+  /// The feature level that the cluster has committed. It rises during a run that upgrades.
+  FeatureLevel level() const;
   /// The highest term of this name's group on any node. Only for timing requests: no real client knows it.
   Term newest_term(const std::string& name) const;
   std::string fresh_key();

@@ -8,8 +8,8 @@
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/operations.h"
 #include "core/node/command.h"
-#include "sim/pawl/model/branches.h"
 #include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/store/branches.h"
 
 namespace pawl::sim {
 namespace {
@@ -58,7 +58,6 @@ bool adds_no_data(const Command& command) {
 /// requests are already in the replicated queue.
 node::Resources exempt_from_limits(const NodeStep& step) {
   node::Resources exempt{.waiting_requests = step.status.store.queued};
-  if (step.machine.raft().members().level < kStoreLevel) return exempt;
   for (LogIndex at = step.status.applied.next(); at <= step.status.raft.last; at = at.next()) {
     const raft::Entry* entry = step.machine.raft().entry_at(at);
     if (entry == nullptr || entry->command == nullptr) continue;
@@ -90,7 +89,10 @@ void Bounds::stepped(const NodeStep& step, const DiskImage& disk) {
 
 void Bounds::check_memory(const NodeStep& step) const {
   const node::Status& status = step.status;
-  const node::Resources exempt = exempt_from_limits(step);
+  // Finding the exemptions reads the log, and most steps need none.
+  const bool is_within = status.waiting_requests <= options_.waiting_count_max &&
+                         status.waiting_bytes <= options_.waiting_bytes_max;
+  const node::Resources exempt = is_within ? node::Resources{} : exempt_from_limits(step);
   at_most(step, "pending requests and queries", status.waiting_requests - status.forwarded_waiting,
           options_.waiting_count_max + exempt.waiting_requests);
   at_most(step, "bytes of pending requests", status.waiting_bytes,

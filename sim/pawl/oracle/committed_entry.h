@@ -4,7 +4,7 @@
 #include <span>
 
 #include "core/machine/operation.h"
-#include "sim/pawl/model/locks.h"
+#include "sim/pawl/store/lock_model.h"
 
 namespace pawl::sim {
 

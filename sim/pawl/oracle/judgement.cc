@@ -9,11 +9,11 @@
 
 #include "checker/decide/sequencer/sequencer.h"
 #include "sim/pawl/client/scripts.h"
-#include "sim/pawl/model/model.h"
-#include "sim/pawl/model/replays.h"
 #include "sim/pawl/oracle/lock_order.h"
 #include "sim/pawl/oracle/ordinals.h"
 #include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/store/replays.h"
+#include "sim/pawl/store/validity.h"
 
 namespace pawl::sim {
 namespace {

@@ -32,7 +32,6 @@ Duration apply_backlog(const raft::Raft& raft, LogIndex applied) {
 
 LeaseBound::LeaseBound(const node::Options& options, LogIndex begin, Findings& findings)
     : findings_(&findings),
-      gives_grace_(options.raft.members.level >= kIsolationLevel),
       silence_max_(options.lease_checkpoint_interval == Duration{}
                        ? Duration{INT64_MAX}
                        : options.lease_checkpoint_interval + options.raft.election_timeout),
@@ -42,7 +41,7 @@ LeaseBound::LeaseBound(const node::Options& options, LogIndex begin, Findings& f
 
 void LeaseBound::stepped(const NodeStep& step) {
   const raft::Status& raft = step.status.raft;
-  if (!gives_grace_ || raft.role != raft::Role::Leader) return;
+  if (raft.role != raft::Role::Leader) return;
   Leadership& leadership = leaderships_[raft.term];
   const LogIndex before = std::exchange(leadership.last, raft.last);
   leadership.was_hindered = leadership.was_hindered || raft.is_handing_over || step.status.disk_is_full;
@@ -62,7 +61,7 @@ void LeaseBound::stepped(const NodeStep& step) {
 }
 
 void LeaseBound::read_log(const LogBook& logs, LogIndex last) {
-  while (gives_grace_ && index_ < last) {
+  while (index_ < last) {
     index_ = index_.next();
     if (const Command* command = logs.committed_command(index_))
       begin_entry(logs.committed_term(index_), *command);
@@ -111,7 +110,6 @@ void LeaseBound::check_overdue(const Claim& claim, const Holder& holder, const L
 }
 
 void LeaseBound::committed(const LogBook& logs, const CommittedEntry& entry, const LeasePromises& promises) {
-  if (!gives_grace_) return;
   read_log(logs, entry.index);
   const auto slow_step = slow_step_before_.find({logs.committed_term(entry.index), entry.index});
   for (const model::HolderChange& change : entry.holders) {

@@ -51,7 +51,6 @@ class LeaseBound {
   void check_overdue(const Claim& claim, const Holder& holder, const Leadership& leadership) const;
 
   Findings* findings_;
-  bool gives_grace_;
   /// As in LeaseGrace.
   Duration silence_max_;
   Duration heartbeat_;

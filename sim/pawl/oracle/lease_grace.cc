@@ -12,7 +12,6 @@ namespace pawl::sim {
 
 LeaseGrace::LeaseGrace(const node::Options& options, LogIndex begin, Findings& findings)
     : findings_(&findings),
-      gives_grace_(options.raft.members.level >= kIsolationLevel),
       silence_max_(options.lease_checkpoint_interval == Duration{}
                        ? Duration{}
                        : options.lease_checkpoint_interval + options.raft.election_timeout),
@@ -43,7 +42,7 @@ void LeaseGrace::stepped(const NodeStep& step) {
 }
 
 void LeaseGrace::read_log(const LogBook& logs, LogIndex last) {
-  while (gives_grace_ && index_ < last) {
+  while (index_ < last) {
     index_ = index_.next();
     if (const Command* command = logs.committed_command(index_))
       begin_entry(logs.committed_term(index_), *command);
@@ -81,7 +80,6 @@ void LeaseGrace::begin_entry(Term term, const Command& command) {
 }
 
 void LeaseGrace::committed(const LogBook& logs, const CommittedEntry& entry) {
-  if (!gives_grace_) return;
   read_log(logs, entry.index);
   for (const model::HolderChange& change : entry.holders)
     if (change.is_grant)

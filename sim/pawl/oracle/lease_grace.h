@@ -55,7 +55,6 @@ class LeaseGrace {
   void note_renewals(const CommittedEntry& entry);
 
   Findings* findings_;
-  bool gives_grace_;
   /// A leader that logs nothing for longer while a lease runs is not serving; zero: no limit.
   Duration silence_max_;
   Duration heartbeat_;

@@ -12,8 +12,8 @@
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
 #include "core/machine/store/ephemeral.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 namespace {

@@ -19,7 +19,7 @@ class LogBook {
  public:
   /// The group begins with all nodes as voters.
   LogBook(std::uint32_t nodes, const Beginning& beginning, Findings& findings,
-          FeatureLevel level = kBaseLevel);
+          FeatureLevel level = kSupportedLevel);
 
   /// The node starts with what its disk holds.
   void booted(NodeId node, std::uint64_t life, const DiskImage& image);

@@ -18,7 +18,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
     : findings_(&findings),
       logs_(nodes, beginning, findings, options.raft.members.level),
       promises_(nodes, findings),
-      answers_(nodes, group, options, beginning, findings),
+      refusals_(nodes, options, !assumptions.uses_store, findings),
       bounds_(options, findings),
       quotas_(nodes, options.quota, findings, options.evicts()),
       claims_(nodes, findings),
@@ -30,8 +30,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       seen_(nodes + 1),
       begin_(beginning.index),
       room_least_bytes_(options.disk.room_least_bytes),
-      keeps_leaders_from_(assumptions.keeps_leaders_from),
-      checks_answers_(!assumptions.uses_store) {
+      keeps_leaders_from_(assumptions.keeps_leaders_from) {
   states_.reserve(4096);
   if (assumptions.has_ordered_links) pipelines_.emplace(findings);
 }
@@ -43,7 +42,7 @@ Term Oracles::newest_term() const {
 }
 
 void Oracles::asked(NodeId node, const node::FromClient& input) {
-  if (checks_answers_) answers_.asked(node, input, logs_);
+  refusals_.asked(node, input);
   if (std::visit([](const auto& it) { return store::is_ephemeral(it); }, input.content)) return;
   leases_.asked(input);
   if (pipelines_) pipelines_->asked(node, input);
@@ -59,7 +58,7 @@ void Oracles::booted(NodeId node, std::uint64_t life, const node::Group& machine
                         fmt::format("node {} starts with applied index {}; its disk has {}", node.value,
                                     status.applied.value, image.applied().value));
   check_state(node, status.applied, state_of(machine, status));
-  answers_.booted(node, status);
+  refusals_.booted(node, status);
   quotas_.booted(node, status.applied);
   attention_.booted(node, status.raft);
   if (pipelines_) pipelines_->booted(node);
@@ -75,7 +74,7 @@ void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> di
     findings_->violated(oracle::kInvariant, fmt::format("node {}: {}", step.node.value, *broken));
   logs_.trusts(step.node, step.status.raft.durable, disk);
   attention_.stepped(step);
-  if (checks_answers_) answers_.stepped(step);
+  refusals_.stepped(step);
   bounds_.stepped(step, disk);
   quotas_.stepped(step);
   claims_.stepped(step);
@@ -146,11 +145,6 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
         oracle::kInvariant,
         fmt::format("node {} uses a membership that differs from the one in its log", step.node.value));
   check_applied(step);
-  if (!checks_answers_) return;
-  answers_.committed(logs_, [this](const CommittedEntry& entry) {
-    executed(entry);
-    if (pipelines_) pipelines_->committed(entry);
-  });
 }
 
 /// Of what a leader has just made: the entry in front of it is in its log, or was dropped.

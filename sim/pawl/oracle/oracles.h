@@ -10,7 +10,6 @@
 
 #include "core/node/group/group.h"
 #include "sim/oracle/findings.h"
-#include "sim/pawl/oracle/answers.h"
 #include "sim/pawl/oracle/attention.h"
 #include "sim/pawl/oracle/bounds.h"
 #include "sim/pawl/oracle/claims_kept.h"
@@ -23,6 +22,7 @@
 #include "sim/pawl/oracle/pipeline_order.h"
 #include "sim/pawl/oracle/promises.h"
 #include "sim/pawl/oracle/quotas.h"
+#include "sim/pawl/oracle/refusal_causes.h"
 #include "sim/pawl/oracle/step_seen.h"
 
 namespace pawl::sim {
@@ -47,11 +47,12 @@ class Oracles {
   void asked(NodeId node, const node::FromClient& input);
   /// Called after every step, before its effects are performed.
   void stepped(const NodeStep& step, std::span<const DiskImage* const> disks);
-  /// StoreOracle reports what happened to locks.
+  /// StoreOracle reports each request that has run, and what happened to locks.
   void executed(const CommittedEntry& entry) {
     leases_.committed(entry);
     grace_.committed(logs_, entry);
     lease_bound_.committed(logs_, entry, leases_);
+    if (pipelines_) pipelines_->committed(entry);
   }
   /// Messages leave the node now.
   void leaving(NodeId from, NodeId to, const std::vector<node::PeerMessage>& messages,
@@ -63,7 +64,6 @@ class Oracles {
   Term newest_term() const;
   const LogBook& logs() const { return logs_; }
   std::uint64_t promise_count() const { return promises_.count(); }
-  std::uint64_t answers_judged() const { return answers_.judged(); }
   std::uint64_t digests_compared() const { return digests_compared_; }
 
  private:
@@ -93,7 +93,7 @@ class Oracles {
   Findings* findings_;
   LogBook logs_;
   Promises promises_;
-  Answers answers_;
+  RefusalCauses refusals_;
   Bounds bounds_;
   Quotas quotas_;
   ClaimsKept claims_;
@@ -111,8 +111,6 @@ class Oracles {
   LogIndex begin_;
   std::uint64_t room_least_bytes_;
   SimTime keeps_leaders_from_;
-  /// Otherwise StoreOracle does.
-  bool checks_answers_;
   /// By applied index, from that of the beginning on: the state of the first node that stood there.
   std::vector<std::optional<State>> states_;
   std::uint64_t digests_compared_ = 0;

@@ -9,8 +9,8 @@
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/node/command.h"
-#include "sim/pawl/model/branches.h"
 #include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/store/branches.h"
 
 namespace pawl::sim {
 namespace {

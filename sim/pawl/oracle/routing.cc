@@ -6,9 +6,11 @@
 #include <string>
 #include <utility>
 
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/lock_model.h"
+#include "sim/pawl/store/roots.h"
+#include "sim/pawl/store/validity.h"
 
 namespace pawl::sim {
 namespace {
@@ -56,31 +58,32 @@ void Routing::booted(NodeId node) {
 }
 
 void Routing::asked(NodeId node, ClientRef client, const node::Ask& ask) {
-  calls_.insert_or_assign(client, Call{.node = node, .ask = ask, .group = model::group_of(ask, groups_)});
+  if (!model::is_without_keys(ask)) return;
+  const std::optional<GroupId> group = model::group_of(ask, groups_);
+  const auto* request = std::get_if<machine::Request>(&ask);
+  if (!group && request != nullptr && !model::Locks::is_one(request->operation)) return;
+  calls_.insert_or_assign(client, Call{.node = node, .ask = ask, .group = group});
 }
 
 void Routing::given(GroupId group, const node::FromClient& input) {
   const auto found = calls_.find(input.client);
-  if (found == calls_.end())
-    return findings_->violated(oracle::kRouting,
-                               fmt::format("group {} received a request that no client sent", group.value));
+  if (found == calls_.end()) return;
   Call& call = found->second;
   const bool is_meant = call.group ? call.group == group : std::holds_alternative<machine::Query>(call.ask);
   if (!is_meant) wrong(call, fmt::format("was wrongly routed to group {}", group.value));
   if (!call.asked.insert(group).second) wrong(call, "was routed to the same group twice");
-  if (to_text(input.content) != to_text(call.ask)) wrong(call, "was altered during routing");
+  if (input.content != call.ask) wrong(call, "was altered during routing");
 }
 
 void Routing::answered_by(GroupId group, const node::ClientReply& reply) {
   const auto found = calls_.find(reply.client);
-  // The group's own oracles object to that.
   if (found == calls_.end() || !found->second.asked.contains(group)) return;
   found->second.parts.push_back(reply.outcome);
 }
 
 void Routing::answered(const node::ClientReply& reply) {
   const auto found = calls_.extract(reply.client);
-  if (found.empty()) return findings_->violated(oracle::kRouting, "a response matches no pending request");
+  if (found.empty()) return;
   const Call& call = found.mapped();
   if (!is_complete(call)) return wrong(call, "got a response before its groups had responded");
   if (call.group) {

@@ -1,7 +1,8 @@
 #pragma once
 // Judges what a node of several groups does between its clients and its groups: who asks is answered by the
-// group of its names and by no other, a listing by the first names of what all groups answered, and a request
-// with names of several roots by a refusal. Whether a group answers rightly is for that group's oracles.
+// group of its names and by no other, a listing by the first names of what all groups answered, and a lock
+// whose session has another root by a refusal. It follows the requests on sequences and locks that need no
+// coordinator. Whether a group answers rightly is for StoreOracle.
 
 #include <cstdint>
 #include <map>

@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 41> kRules{{
+  static constexpr std::array<OracleRule, 40> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -28,10 +28,9 @@ std::span<const OracleRule> rules_of_pawl() {
       {kHistory,
        "The client history is linearizable: no number is repeated or skipped, and an idempotency key has one "
        "effect and one response."},
-      {kModel, "Every response matches what the reference model computes from the committed log."},
       {kRefused,
-       "A request that was definitely refused never takes effect, and nothing takes effect without a "
-       "request."},
+       "A refusal has its cause, a request that was definitely refused never takes effect, and nothing takes "
+       "effect without a request."},
       {kOneHolder,
        "A lock has no more holders than allowed, never expires before the promised time, and is granted in "
        "order of arrival. Fencing tokens and incarnations increase within a partition key."},
@@ -60,8 +59,8 @@ std::span<const OracleRule> rules_of_pawl() {
        "A watch gets one batch at a time and regular progress, ends only for a cause, and leaves nothing "
        "behind."},
       {kRouting,
-       "A request is served by the group of its partition key, and refused if it spans several keys. A "
-       "listing merges the names of all groups in order."},
+       "A request is served by the group of its partition key, and a lock is refused if its session has "
+       "another one. A listing merges the names of all groups in order."},
       {kRest,
        "An idle group quiesces. It wakes for its timers, and when it loses contact with its leader or "
        "quorum."},

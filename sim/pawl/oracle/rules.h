@@ -20,7 +20,6 @@ inline constexpr std::string_view kDigest = "equal-state";
 inline constexpr std::string_view kPromiseEarly = "promise-before-write";
 inline constexpr std::string_view kPromiseKept = "promise-after-restart";
 inline constexpr std::string_view kHistory = "linearizable";
-inline constexpr std::string_view kModel = "answers-by-model";
 inline constexpr std::string_view kRefused = "refused-did-not-happen";
 inline constexpr std::string_view kOneHolder = "one-holder-per-lock";
 inline constexpr std::string_view kLeaseGrace = "leases-survive-outages";

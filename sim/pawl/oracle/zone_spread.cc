@@ -51,8 +51,6 @@ void ZoneSpread::stepped(NodeId id, const node::Node& node) {
   NodeSeen& seen = nodes_[id.value - 1];
   const raft::Configuration& first = node.group(kFirstGroup).raft().settled_members().members;
   const node::Placement& placement = node.placement();
-  if (placement.has_zones() && first.level < kUndoLevel)
-    findings_->violated(oracle::kZones, "zones are on record below their feature level");
   // The leader may have decided before group 0 changed in this step.
   const bool is_steady = seen.first == first;
   if (!is_steady) seen.first = first;
@@ -71,7 +69,7 @@ void ZoneSpread::stepped(NodeId id, const node::Node& node) {
 
 void ZoneSpread::judge() const {
   const NodeSeen& seen = nodes_.front();
-  if (findings_->now() < asked_at_ + idle_time_ || seen.first.level < kUndoLevel) return;
+  if (findings_->now() < asked_at_ + idle_time_) return;
   if (!seen.knows_zones)
     return findings_->violated(oracle::kZones, "the nodes' zones are not on record at the end of the run");
   for (GroupId group{1}; group.value < seen.groups.size(); group = group.next())

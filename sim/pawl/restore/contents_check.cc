@@ -252,7 +252,7 @@ std::vector<machine::Sequence> sequences_in(const machine::StateMachine& machine
 }
 
 std::vector<machine::Sequence> sequences_in(const model::Objects& objects) {
-  return std::get<machine::Listed>(*objects.sequences.query(all_sequences(), {})).sequences;
+  return objects.sequences.list(std::get<machine::SequenceList>(all_sequences())).sequences;
 }
 
 }  // namespace pawl::sim

@@ -102,7 +102,7 @@ class Disasters {
     PAWL_SOMETIMES("restore.writes-follow-the-backup", old_.serial() > window.last);
     recovery::RebuildOptions options = draw_options(highest_timestamp_in(states));
     options.taken_at = WallTime{kWallBegin.ns + began.ns};
-    const Build restore = [&] { return recovery::restore(states, level(), options, values_); };
+    const Build restore = [&] { return recovery::restore(states, me_.level(), options, values_); };
     const auto result = rebuild(options, restore);
     if (!result) return;
     const auto first =
@@ -143,9 +143,6 @@ class Disasters {
     return me_.choices().chance(label, percent * 10'000);
   }
   std::uint64_t group_count() const { return me_.run().options.groups; }
-  FeatureLevel level() const {
-    return me_.run().upgrades ? kSupportedLevel : me_.run().options.raft.members.level;
-  }
   const LogBook& logs(std::size_t group) const { return me_.oracles().groups()[group].logs(); }
   void report(const std::string& fault) const {
     if (!fault.empty()) me_.store_oracle().report(oracle::kRestore, fault);
@@ -263,7 +260,7 @@ class Disasters {
     const Folder& folder = cluster_.folder(host);
     recovery::Survivor survivor{.member = folder.member_of(node_of(host)),
                                 .groups = {},
-                                .level = level(),
+                                .level = me_.level(),
                                 .is_rolled_back = folder.is_old()};
     for (node::Boot& boot : folder.boot()) {
       const LogBook& book = logs(survivor.groups.size());
@@ -289,7 +286,8 @@ class Disasters {
       raft::LogPosition last;
       for (const recovery::Survivor& it : survivors)
         if (!it.groups[group].is_elsewhere) last = std::max(last, it.groups[group].last);
-      if (!logs(group).is_committed(last)) return std::nullopt;
+      // An empty data directory is older than the beginning of an old cluster, and so than the model.
+      if (!logs(group).is_committed(last) || last.index < me_.run().beginning.index) return std::nullopt;
       is_complete = is_complete && last.index == logs(group).committed_last();
       // The command says that a group lacks nothing, or it lacks at most what no disk has.
       window.first.push_back(result.stale.contains(group) ? cluster_.serial_at({group}, last.index)
@@ -342,7 +340,7 @@ class Disasters {
     }
     PAWL_SOMETIMES("restore.uncommitted-entries-are-applied", !window);
     if (window) report(check_contents(rebuilt, *window, *node));
-    if (level() >= kUndoLevel && chance("restore.regroups", 40)) regroup(rebuilt, nodes, *node);
+    if (chance("restore.regroups", 40)) regroup(rebuilt, nodes, *node);
     bool is_replaced = false;
     report(check_service(rebuilt, *node, me_, [&] { is_replaced = disturb(*node, rebuilt); }));
     if (!node->await_all_voters()) report("the other nodes of the restored cluster do not join it");
@@ -383,7 +381,7 @@ class Disasters {
     if (!result) return;
     if (result->counter_base <= issued.highest_token)
       report("a second restore repeats the tokens of the first");
-    if (level() >= kStoreLevel && highest_timestamp_in(result->states) <= issued.highest_revision)
+    if (highest_timestamp_in(result->states) <= issued.highest_revision)
       report("a second restore repeats the timestamps of the first");
   }
 

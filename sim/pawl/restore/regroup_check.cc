@@ -18,10 +18,10 @@
 #include "core/machine/roots.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/key_table.h"
-#include "sim/pawl/model/replays.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/oracle.h"
+#include "sim/pawl/store/replays.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 namespace {

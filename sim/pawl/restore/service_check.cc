@@ -17,12 +17,13 @@
 #include "core/machine/validate.h"
 #include "core/recovery/resume.h"
 #include "core/recovery/suspension.h"
-#include "sim/pawl/model/replays.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/restore/checks.h"
 #include "sim/pawl/restore/regroup_check.h"
+#include "sim/pawl/store/idempotency_records.h"
 #include "sim/pawl/store/oracle.h"
+#include "sim/pawl/store/replays.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 namespace {
@@ -57,7 +58,7 @@ class ServiceCheck {
         node_(node),
         me_(me),
         timestamp_(highest_timestamp(me)),
-        is_suspended_(!rebuilt.result.stale.empty() && rebuilt.result.level >= kStoreLevel) {
+        is_suspended_(!rebuilt.result.stale.empty()) {
     for (GroupId group; group.value < node.group_count(); group = group.next()) {
       for (const machine::Sequence& it : sequences_in(node.machine(group))) known_sequences_.insert(it.name);
       for (const auto& [name, log] : rebuilt.old.keys.logs())
@@ -140,8 +141,7 @@ class ServiceCheck {
   }
 
   bool was_issued(const std::string& name, std::uint64_t number) const {
-    const auto highest = old_.numbers.find(std::string(model::root_of(name)));
-    return highest != old_.numbers.end() && number <= highest->second;
+    return number <= old_.counters.of(name).issued;
   }
 
   /// Null if nothing is wrong.
@@ -267,7 +267,7 @@ class ServiceCheck {
     std::erase_if(waiting, [](const auto& it) { return it.first.starts_with(kEtcdLeasePrefix); });
     const bool resumes = is_suspended_ && chance("restore.resumes_locks", 40);
     if (resumes) resume(recovery::kLockGrants);
-    for (const auto& [root, number] : old_.numbers)
+    for (const auto& [root, counter] : old_.counters.all())
       if (const std::string name = root + "/lock"; machine::validate_name(name, {}))
         waiting.try_emplace(name);
     for (; !waiting.empty() && fault_.empty(); node_.wait(milliseconds(70)))
@@ -296,7 +296,7 @@ class ServiceCheck {
   /// discarded. Its response is then the stored one.
   bool is_recovered_response(const machine::Request& request, const machine::Outcome& outcome) const {
     if (!rebuilt_.has_uncommitted_entries || rebuilt_.result.stale.empty()) return false;
-    const machine::RequestKey key = machine::asked_by(request, machine::Edition::Current).key;
+    const machine::RequestKey key = machine::asked_by(request).key;
     // A request that goes through a coordinator is on record under another partition key.
     const machine::RequestKey routed = machine::request_key(machine::record_root(request), *request.key);
     for (const recovery::GroupState& state : rebuilt_.result.states)
@@ -311,6 +311,8 @@ class ServiceCheck {
   void check_retry(const CallRecord& call) {
     const machine::Request& request = *call.request();
     if (!request.key || store::receipt_of(request.operation) != nullptr) return;
+    // Nothing keeps a free-form key from running again once its record is lost or has expired.
+    if (!model::time_inside(*request.key)) return;
     const bool is_regrouped = node_.group_count() != rebuilt_.result.states.size();
     if (is_regrouped && !suits_group_count(request, node_.group_count())) return;
     const machine::Outcome outcome = model::without_marks(node_.ask(request));

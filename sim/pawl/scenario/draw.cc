@@ -8,6 +8,7 @@
 #include "core/base/tunable.h"
 #include "core/node/placement.h"
 #include "sim/pawl/client/scripts.h"
+#include "sim/pawl/restore/old_cluster.h"
 #include "sim/pawl/scenario.pb.h"
 #include "sim/pawl/scenario/draw_store.h"
 #include "sim/pawl/scenario/draw_zones.h"
@@ -212,11 +213,12 @@ ServiceLevels service_of(const proto::Expect& expect) {
 }
 
 /// What one of the numbers is where an old cluster begins: nothing, or a little before a number that readers
-/// may take for its end.
-std::uint64_t draw_number(const char* which, const char* back, std::uint64_t back_max, Stream& choices) {
+/// may take for its end. It draws among the first `ends` of those.
+std::uint64_t draw_number(const char* which, const char* back, std::uint64_t back_max, Stream& choices,
+                          std::size_t ends = 4) {
   constexpr std::array<std::uint64_t, 4> kEnds{std::uint64_t{1} << 31U, std::uint64_t{1} << 32U,
                                                std::uint64_t{1} << 53U, kNumberMax};
-  const std::uint64_t end = choices.choose(which, kEnds.size() + 1, 0);
+  const std::uint64_t end = choices.choose(which, ends + 1, 0);
   const std::uint64_t before = choices.choose(back, back_max, 0);
   return end == 0 ? 0 : kEnds[end - 1] - before;
 }
@@ -230,12 +232,16 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
   Beginning beginning;
   beginning.term = Term{draw_distant("begin.term", "begin.term_back", 32, choices)};
   beginning.index = LogIndex{draw_distant("begin.index", "begin.index_back", 1024, choices)};
-  beginning.floor = draw_number("begin.floor", "begin.floor_back", 256, choices);
+  // A restore skips to numbers that it takes from the clock, and refuses counters that are beyond those.
+  const std::size_t ends = OldCluster::is_needed_by(plan) ? 2 : 4;
+  beginning.floor = draw_number("begin.floor", "begin.floor_back", 256, choices, ends);
   beginning.next_order =
-      std::max<std::uint64_t>(1, draw_number("begin.order", "begin.order_back", 256, choices));
-  beginning.revision = draw_number("begin.revision", "begin.revision_back", 256, choices);
+      std::max<std::uint64_t>(1, draw_number("begin.order", "begin.order_back", 256, choices, ends));
+  beginning.revision = draw_number("begin.revision", "begin.revision_back", 256, choices, ends);
   // A log has entries of terms.
   if (beginning.term == Term{}) beginning.index = LogIndex{};
+  // A recovery takes a group without entries for empty.
+  if (beginning.index == LogIndex{} && OldCluster::is_needed_by(plan)) return {};
   std::uint64_t incarnation = 0;
   for (std::uint32_t group = 0; group < plan.clients.size() && beginning.revision != 0; ++group) {
     const ClientPlan& clients = plan.clients[group];
@@ -341,8 +347,8 @@ Plan Scenario::draw(Stream& choices) const {
   }
   plan.expect = expect_of(scenario.expect());
   plan.service = service_of(scenario.expect());
-  if (cluster.has_level_3_percent() && has("level_3", cluster.level_3_percent(), choices))
-    plan.options.raft.members.level = kIsolationLevel;
+  plan.upgrades = cluster.has_upgrade_percent() && has("upgrade", cluster.upgrade_percent(), choices);
+  plan.options.raft.members.level = plan.upgrades ? kOldestLevel : kSupportedLevel;
   plan.forks = cluster.has_forks_percent() && has("forks", cluster.forks_percent(), choices);
   if (plan.forks) plan.options.digest_every = std::min<std::uint64_t>(plan.options.digest_every, 4);
   draw_store(scenario, choices, plan);

@@ -24,33 +24,12 @@ void enable_ranges(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
 }
 
 /// The clients keep their places, so that the names of the others stay the same.
-void leave_out(const auto& is_unwanted, Plan& plan) {
+void leave_out_store_scripts(Plan& plan) {
   for (ClientPlan& it : plan.clients) {
-    if (!is_unwanted(it.script)) continue;
+    if (!is_store_script(it.script)) continue;
     it.script = Script::Reader;
     it.count = 0;
   }
-}
-
-/// The store's model knows only UUIDv7 keys, which never run twice, and begins with an empty cluster.
-void use_defaults_for_the_model(Plan& plan) {
-  leave_out([](Script it) { return it == Script::FreeKeys || it == Script::OddKeys; }, plan);
-  plan.options.request_limits = {};
-  plan.options.locks_under_one_max = kLocksUnderOneMax;
-  plan.beginning = {};
-}
-
-void draw_level(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
-  FeatureLevel& level = plan.options.raft.members.level;
-  if (has("level_2", cluster.level_2_percent(), choices))
-    level = kStoreLevel;
-  else if (has("store_level_3", cluster.store_level_3_percent(), choices))
-    level = kIsolationLevel;
-  else if (has("store_level_4", cluster.store_level_4_percent(), choices))
-    level = kCleanupLevel;
-  else
-    level = kSupportedLevel;
-  plan.upgrades = level < kSupportedLevel && has("upgrade", cluster.upgrade_percent(), choices);
 }
 
 }  // namespace
@@ -60,10 +39,11 @@ void draw_store(const proto::Scenario& scenario, Stream& choices, Plan& plan) {
   if (!plan.uses_store()) return;
   if (cluster.store_percent() < 100 && !has("store", cluster.store_percent(), choices)) {
     plan.options.cache_bytes = node::kUnlimitedCache;
-    return leave_out(is_store_script, plan);
+    return leave_out_store_scripts(plan);
   }
-  use_defaults_for_the_model(plan);
-  draw_level(cluster, choices, plan);
+  // The store scripts size their requests for these.
+  plan.options.request_limits = {};
+  plan.options.locks_under_one_max = kLocksUnderOneMax;
   plan.has_bystanders = plan.has_clients(Script::Bystander);
   plan.draws_boundaries = has("boundaries", cluster.boundaries_percent(), choices);
   plan.options.traces_ephemeral_keys = true;

@@ -79,32 +79,10 @@ Complaint check_store(const proto::Scenario& scenario, const Spot& top) {
   });
   const proto::Cluster& cluster = scenario.cluster();
   const auto refuse = [&](std::string_view text) { return complaint_at(top, "cluster", -1, text); };
-  if (uses_store && cluster.lies_permille() != 0)
-    return refuse("cluster: store scripts do not support lies_permille");
-  if (uses_store && cluster.store_percent() == 100) {
-    if (cluster.begins_late_percent() != 0)
-      return refuse("cluster: store scripts do not support begins_late_percent");
-    for (int i = 0; i < scenario.clients_size(); ++i)
-      if (const auto script = scenario.clients(i).script();
-          script == proto::FREE_KEYS || script == proto::ODD_KEYS)
-        return complaint_at(top, "clients", i,
-                            "clients: FREE_KEYS and ODD_KEYS cannot be mixed with store scripts");
-  }
   if (!uses_store && cluster.has_disk_quota_bytes())
     return refuse("cluster: disk_quota_bytes requires store scripts");
   if (!uses_store && (cluster.has_store_percent() || cluster.has_boundaries_percent()))
     return refuse("cluster: store_percent and boundaries_percent require store scripts");
-  if (cluster.has_upgrade_percent() && cluster.level_2_percent() == 0 &&
-      cluster.store_level_3_percent() == 0 && cluster.store_level_4_percent() == 0)
-    return refuse(
-        "cluster: upgrade_percent requires level_2_percent or store_level_3_percent or "
-        "store_level_4_percent");
-  if (!uses_store && cluster.has_store_level_4_percent())
-    return refuse("cluster: store_level_4_percent requires store scripts");
-  if (!uses_store && cluster.has_store_level_3_percent())
-    return refuse("cluster: store_level_3_percent requires store scripts");
-  if (cluster.has_level_3_percent() && (uses_store || cluster.groups().max() > 1))
-    return refuse("cluster: level_3_percent requires one group and scripts other than the store's");
   return std::nullopt;
 }
 

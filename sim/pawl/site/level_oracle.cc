@@ -9,7 +9,7 @@
 namespace pawl::sim {
 
 void LevelOracle::observe(const SiteFolder& folder) {
-  if (folder.known && folder.known->level > kBaseLevel)
+  if (folder.known && folder.known->level > kOldestLevel)
     raised_.emplace(folder.known->self.node, folder.known->self.number);
 }
 
@@ -21,15 +21,15 @@ std::string LevelOracle::check(const Machine& machine) {
     if (level > std::min(known.level, machine.version()))
       return fmt::format("node {} stores level {} of group {} where an old version can read it",
                          known.self.node.value, level, id.value);
-    if (level > kBaseLevel && id != kFirstGroup && !committed_at_.contains(kFirstGroup))
+    if (level > kOldestLevel && id != kFirstGroup && !committed_at_.contains(kFirstGroup))
       return fmt::format("group {} reached level {} before group 0", id.value, level);
-    if (raft.settled_members().members.level > kBaseLevel) {
+    if (raft.settled_members().members.level > kOldestLevel) {
       committed_at_.try_emplace(id, raft.status().commit);
     } else if (committed_at_.contains(id) && raft.status().commit >= committed_at_.at(id)) {
       return fmt::format("the level of group {} decreased on node {}", id.value, known.self.node.value);
     }
   }
-  if (machine.node()->highest_level() == kBaseLevel || std::exchange(is_logged_, true)) return {};
+  if (machine.node()->highest_level() == kOldestLevel || std::exchange(is_logged_, true)) return {};
   return check_confirmations(machine);
 }
 

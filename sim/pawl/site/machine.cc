@@ -58,9 +58,9 @@ void Machine::draw_version(const Boot<Site>& boot, Choices& choices) {
   const auto percent = static_cast<std::uint64_t>(plan_->knob("old_version_percent"));
   if (percent == 0) return;
   const Duration delay = milliseconds(static_cast<std::int64_t>(choices.choose("operator.upgrade_ms", 1500)));
-  const bool can_be_old = boot.life % 2 == 1 && (!kept_ || kept_->level == kBaseLevel);
+  const bool can_be_old = boot.life % 2 == 1 && (!kept_ || kept_->level == kOldestLevel);
   if (can_be_old && choices.chance("operator.old_version", percent * 10'000)) {
-    version_ = kBaseLevel;
+    version_ = kOldestLevel;
     looked_at_ = boot.now.monotonic + delay;
   } else {
     options_.large_cluster_replicas = node::kLargeClusterReplicas;
@@ -120,7 +120,7 @@ Effects<Site> Machine::step(Now now, std::vector<Input<Site>>&& inputs, Choices&
     looked_at_ = kNever;
     const bool is_member = others_ && others_->membership().was_member();
     is_stopped_ =
-        version_ == kBaseLevel || is_spare() || is_left_behind() || (!start_.mistake.empty() && !is_member);
+        version_ == kOldestLevel || is_spare() || is_left_behind() || (!start_.mistake.empty() && !is_member);
   }
   effects.wake_at = looked_at_;
   if (!others_ || refusal_) return effects;

@@ -108,7 +108,7 @@ std::string delete_everything(const GroupReplay& replay, const model::ClusterSta
   const tunable::Override usual_limits({});
   machine::StateMachine copy = replay.machine();
   machine::ApplyContext context = replay.context();
-  context.rules = {.level = kSupportedLevel};
+  context.rules = {};
   context.outage = {};
   const auto apply = [&](const machine::RequestBatch& requests) {
     std::vector<machine::Outcome> outcomes;

@@ -6,7 +6,6 @@
 #include "core/machine/store/operations.h"
 #include "core/machine/store/values_query.h"
 #include "core/machine/streams/batch.h"
-#include "sim/pawl/model/model.h"
 
 namespace pawl::sim::model {
 namespace {
@@ -174,7 +173,7 @@ bool is_undefined(const StateView& view, const machine::Transaction& transaction
   const bool as_key = on_keys != nullptr;
   const auto name = name_tested(condition, as_key);
   const auto entry = name ? view.entry({"", *name}) : std::nullopt;
-  if (!view.state.transactions_check_kinds || !entry || entry->is_sequence != as_key) return false;
+  if (!entry || entry->is_sequence != as_key) return false;
   if (std::ranges::any_of(transaction.conditions,
                           [&](const auto& it) { return name_tested(it, !as_key) == name; }))
     return false;
@@ -186,9 +185,8 @@ bool is_undefined(const StateView& view, const machine::Transaction& transaction
 }  // namespace
 
 std::optional<machine::Sequence> Objects::sequence(const KeyName& name) const {
-  if (!name.first.empty()) return std::nullopt;
-  const machine::Outcome found = sequences.query(machine::SequenceGet{name.second}, {});
-  return found ? std::optional(std::get<machine::Found>(*found).sequence) : std::nullopt;
+  const machine::Sequence* found = name.first.empty() ? sequences.find(name.second) : nullptr;
+  return found == nullptr ? std::nullopt : std::optional(*found);
 }
 
 store::CompactRequest Objects::compaction(const std::string& space) const {
@@ -218,8 +216,8 @@ machine::Outcome StateView::read(const machine::Query& query) const {
     return failure(entry({"", get->name}) ? ErrorCode::WrongType : ErrorCode::NotFound);
   }
   if (Locks::is_one(query)) return state.objects[serial].locks.query(query);
-  if (std::holds_alternative<machine::SequenceList>(query))
-    return state.objects[serial].sequences.query(query, {});
+  if (const auto* list = std::get_if<machine::SequenceList>(&query))
+    return state.objects[serial].sequences.list(*list);
   if (const store::Step& step = *std::get<machine::StoreOperation>(query).step; store::is_stream_step(step))
     return state.objects[serial].streams.read(step);
   const auto* scan = store::request_as<store::ScanKeysRequest>(query);
@@ -229,14 +227,6 @@ machine::Outcome StateView::read(const machine::Query& query) const {
     return failure(ErrorCode::Unsupported);
   return std::visit([&](const auto& it) { return read_keys(*this, it); },
                     std::get<machine::StoreOperation>(query).step->value);
-}
-
-machine::Outcome StateView::read_step(const machine::StoreOperation& step) const {
-  machine::Outcome outcome = read(step);
-  if (state.transactions_check_kinds || outcome || outcome.error().code != ErrorCode::WrongType)
-    return outcome;
-  if (store::request_as<store::GetKeyRequest>(step) != nullptr) return store::result({store::GetKeyReply{}});
-  return store::result({store::KeyExistsReply{}});
 }
 
 std::expected<machine::Branch, ErrorCode> StateView::choose(const machine::Transaction& transaction,
@@ -304,11 +294,19 @@ void end_page_at(std::string next, store::ScanKeysReply& page) {
 }
 
 bool matches(const machine::Outcome& expected, const machine::Outcome& actual) {
-  if (!expected || !actual) return !expected && !actual && expected.error().code == actual.error().code;
+  if (expected.has_value() != actual.has_value()) return false;
+  if (!expected) {
+    const Error& error = expected.error();
+    return error.code == actual.error().code && error.took_else == actual.error().took_else &&
+           (error.revision == kAnyRevision || error.revision == actual.error().revision);
+  }
+  // How long a lock goes on is the leader's to say.
+  const auto* locked = std::get_if<machine::Locked>(&*actual);
+  if (const auto* it = std::get_if<machine::Locked>(&*expected); it != nullptr && locked != nullptr)
+    return it->lock == locked->lock;
   const auto* wanted = std::get_if<machine::Transacted>(&*expected);
   const auto* given = std::get_if<machine::Transacted>(&*actual);
-  if (wanted == nullptr || given == nullptr)
-    return matches_answer(*expected, *actual) || is_same(expected, actual);
+  if (wanted == nullptr || given == nullptr) return matches_answer(*expected, *actual);
   return wanted->branch == given->branch &&
          std::ranges::equal(wanted->answers, given->answers, matches_answer<machine::StepAnswer>);
 }

@@ -4,17 +4,16 @@
 
 #include <deque>
 
-#include "sim/pawl/model/sequences.h"
+#include "sim/pawl/store/failure.h"
 #include "sim/pawl/store/key_history.h"
 #include "sim/pawl/store/lock_state.h"
+#include "sim/pawl/store/sequence_model.h"
 #include "sim/pawl/store/stream_model.h"
 
 namespace pawl::sim::model {
 
 /// In an expected response, stands for a group's clock, which the model does not predict.
 inline constexpr std::uint64_t kAnyRevision = 0;
-
-inline machine::Outcome failure(ErrorCode code) { return std::unexpected(Error{code, {}}); }
 
 /// An import that is under way.
 struct Import {
@@ -28,11 +27,10 @@ struct Import {
 
 /// Everything except keys.
 struct Objects {
-  Sequences sequences{Beginning{}};
+  Sequences sequences{};
   std::map<std::string, Expiry> sequence_expiries{};
   LockState locks{};
-  /// The highest sequence revision or lock token of each partition key.
-  std::map<std::string, std::uint64_t> numbers{};
+  Counters counters{};
   /// The requested compaction of each named space.
   std::map<std::string, store::CompactRequest> compactions{};
   /// The highest commit timestamp so far.
@@ -67,10 +65,6 @@ struct ClusterState {
   std::map<std::pair<std::string, GroupId>, Horizon> horizons{};
   /// By group: that of a space which starts above deleted ones.
   std::map<GroupId, Horizon> floors{};
-  /// Below feature level 3, a transaction takes a name of the other kind for missing.
-  bool transactions_check_kinds = true;
-  /// Below feature level 4, an altered sequence loses its time to live.
-  bool alter_keeps_expiry = true;
   std::uint64_t visits_max = kVisitsMax;
 
   std::uint64_t serial() const { return objects.size() - 1; }
@@ -88,8 +82,6 @@ struct StateView {
   machine::Outcome read(const machine::Query& query) const;
   /// `doubts_history` decides an UNCHANGED_SINCE whose history is compacted or in another group.
   bool holds(const machine::Condition& condition, bool doubts_history) const;
-  /// As a step of a transaction.
-  machine::Outcome read_step(const machine::StoreOperation& step) const;
   /// The branch that the conditions choose, or why they choose none.
   std::expected<machine::Branch, ErrorCode> choose(const machine::Transaction& transaction,
                                                    bool doubts_history) const;

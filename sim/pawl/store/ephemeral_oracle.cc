@@ -7,11 +7,11 @@
 #include "core/base/marks.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/work.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/cluster_state.h"
 #include "sim/pawl/store/refusals.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 
@@ -153,8 +153,7 @@ bool EphemeralOracle::answered(const node::ClientReply& reply) {
     using enum ErrorCode;
     const ErrorCode code = reply.outcome.error().code;
     if (code == LeadershipLost || code == TimedOut) return true;
-    if (code == NotLeader || code == Overloaded || code == ShuttingDown ||
-        awaits_an_upgrade(call.ask, reply.outcome, *plan_)) {
+    if (code == NotLeader || code == Overloaded || code == ShuttingDown) {
       --call.attempts->count;
       check_count(call.ask, *call.attempts);
       return true;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/pawl/store/roots.h"
+
 namespace pawl::sim::model {
 
 using machine::Outcome;
@@ -9,9 +11,7 @@ using machine::Outcome;
 Execution::Execution(ClusterState& state, ClusterChoices choices)
     : state_(state),
       objects_(state.objects.emplace_back(state.objects.back())),
-      choices_(std::move(choices)) {
-  objects_.sequences.names().take_gone();
-}
+      choices_(std::move(choices)) {}
 
 Execution::~Execution() {
   if (is_committed_) return;
@@ -21,6 +21,8 @@ Execution::~Execution() {
 
 bool Execution::commit() {
   is_committed_ = true;
+  objects_.counters.end_request();
+  if (may_have_emptied_a_root_) retire_counters();
   const std::uint64_t timestamp = choices_.timestamp;
   if (timestamp == 0) return written_.empty();
   objects_.timestamp = std::max(objects_.timestamp, timestamp);
@@ -34,31 +36,38 @@ bool Execution::commit() {
   return true;
 }
 
-std::uint64_t Execution::take_number(const std::string& name) {
-  const std::string root(root_of(name));
-  std::uint64_t number = state_.objects[state_.serial() - 1].numbers[root] + 1;
-  if (auto& chosen = choices_.numbers[name]; !chosen.empty()) {
-    number = std::max(number, chosen.front());
-    objects_.numbers[root] = std::max(objects_.numbers[root], chosen.front());
-    chosen.pop_front();
-  }
-  return number;
+void Execution::start_counter(const std::string& name) {
+  const auto& numbers = choices_.numbers[std::string(root_of(name))];
+  const std::uint64_t unreported = choices_.is_exhausted ? UINT64_MAX : 0;
+  objects_.counters.start(name, state_.keys.group_of({"", name}),
+                          numbers.empty() ? unreported : *numbers.begin() - 1, choices_.was_prepared);
+}
+
+void Execution::retire_counters() {
+  std::set<std::string_view> roots;
+  for (const auto& [name, sequence] : objects_.sequences.all()) roots.insert(root_of(name));
+  for (const machine::ListedClaim& it : objects_.locks.claims()) roots.insert(root_of(it.lock.name));
+  for (const auto& [root, counter] : objects_.counters.all())
+    if (counter.is_in_use && !roots.contains(root))
+      objects_.counters.retire(root, group_of_root(root, state_.keys.group_count()), choices_.is_in_step);
+}
+
+Outcome Execution::delete_sequence(const std::string& name) {
+  objects_.sequence_expiries.erase(name);
+  may_have_emptied_a_root_ = true;
+  return objects_.sequences.apply({}, machine::SequenceDelete{name}, objects_.counters);
 }
 
 template <class SequenceChange>
 Outcome Execution::apply(const SequenceChange& change) {
-  constexpr bool kDeletes = std::is_same_v<SequenceChange, machine::SequenceDelete>;
-  Beginning before;
-  if (!kDeletes) before.floor = take_number(change.name) - 1;
-  if (!kDeletes && !state_.keys.live({"", change.name}).empty()) {
+  if constexpr (std::is_same_v<SequenceChange, machine::SequenceDelete>) return delete_sequence(change.name);
+  if (!state_.keys.live({"", change.name}).empty()) {
     if constexpr (std::is_same_v<SequenceChange, machine::SequenceReserve>)
       if (change.on_missing == machine::OnMissing::CreateOrAddToKey) return add_to_key(change);
     return failure(ErrorCode::WrongType);
   }
-  if (kDeletes || (std::is_same_v<SequenceChange, machine::SequenceAlter> && !state_.alter_keeps_expiry))
-    objects_.sequence_expiries.erase(change.name);
-  Counters counters(before);
-  return objects_.sequences.apply(moment({"", change.name}), change, counters);
+  start_counter(change.name);
+  return objects_.sequences.apply(moment({"", change.name}), change, objects_.counters);
 }
 
 Outcome Execution::apply(const machine::SequenceGet& get) { return view({"", get.name}).read(get); }
@@ -70,13 +79,11 @@ const machine::Lock* Execution::holder(const machine::Guard& guard) {
 
 Outcome Execution::apply_to_locks(const machine::Request& request) {
   const std::string name(machine::sequence_name(request.operation));
-  Beginning before;
-  if (std::holds_alternative<machine::LockAcquire>(request.operation)) before.floor = take_number(name) - 1;
-  Counters counters(before);
+  start_counter(name);
   Outcome outcome;
   change_locks([&](Locks& locks) {
-    outcome =
-        locks.apply(moment({"", name}), request.operation, request.guard, counters, choices_.is_lock_held);
+    outcome = locks.apply(moment({"", name}), request.operation, request.guard, objects_.counters,
+                          choices_.is_lock_held);
   });
   return outcome;
 }
@@ -109,6 +116,8 @@ Outcome Execution::run(const machine::Request& request) {
   const auto dispatch = [&]<class Operation>(const Operation& operation) {
     if constexpr (machine::kChangesLocks<Operation>)
       return apply_to_locks(request);
+    else if constexpr (std::is_same_v<Operation, machine::CommitOperation>)
+      return failure(ErrorCode::InvalidArgument);
     else
       return apply(operation);
   };

@@ -11,16 +11,20 @@ struct ClusterChoices {
   std::uint64_t timestamp = 0;
   /// When each group evaluated its part.
   std::map<GroupId, Moment> moments{};
-  /// By name: the revision or token of each step that may take one.
-  std::map<std::string, std::deque<std::uint64_t>> numbers{};
+  /// By partition key: the revisions and tokens in the result.
+  std::map<std::string, std::set<std::uint64_t>> numbers{};
+  /// The result is Exhausted, for which a counter at the end of its range can be the reason.
+  bool is_exhausted = false;
+  /// It is a transaction across groups.
+  bool was_prepared = false;
+  /// Its group has executed this request and nothing else since the model's last step.
+  bool is_in_step = false;
   /// Decides an UNCHANGED_SINCE whose history is compacted.
   bool has_failed_condition = false;
   /// When a node first received the request.
   SimTime received{};
   /// A prepared transaction holds the partition key of the lock that is renewed.
   bool is_lock_held = false;
-  /// Of the first new lease of an import.
-  std::uint64_t first_token = 0;
 };
 
 /// The changes are undone on destruction unless commit() was called.
@@ -37,6 +41,7 @@ class Execution {
   void erase(const KeyName& name);
   void change_locks(const std::function<void(Locks&)>& edit) {
     holder_changes_ = objects_.locks.change(edit);
+    may_have_emptied_a_root_ = true;
   }
   const std::vector<HolderChange>& holder_changes() const { return holder_changes_; }
   /// False if the timestamp contradicts the serial order or an earlier read.
@@ -61,9 +66,11 @@ class Execution {
 
   const Moment& moment(const KeyName& name) { return choices_.moments[state_.keys.group_of(name)]; }
   StateView view(const KeyName& name) { return {state_, state_.serial(), moment(name).now}; }
-  std::uint64_t take_number(const std::string& name);
 
   // execution.cc
+  void start_counter(const std::string& name);
+  void retire_counters();
+  Outcome delete_sequence(const std::string& name);
   Outcome apply(const machine::Transaction& transaction);
   Outcome apply(const machine::SequenceGet& get);
   Outcome apply_to_locks(const machine::Request& request);
@@ -120,6 +127,7 @@ class Execution {
   std::map<std::string, std::uint64_t> revisions_;
   std::vector<HolderChange> holder_changes_;
   std::int64_t last_number_ = 0;
+  bool may_have_emptied_a_root_ = false;
   bool is_committed_ = false;
 };
 

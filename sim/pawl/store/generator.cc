@@ -42,8 +42,7 @@ model::KeySet StoreGenerator::key() {
   const std::string suffix = chance("store.binary", 30) ? std::string("k\xff\0", 3) : "k";
   if (takes_boundary()) return {space(), std::string(store::kKeySizeMax + below("store.too_long", 2), 'k')};
   switch (below("store.key", 7)) {
-    // The model knows one feature level, and the two differ on a name that is both a key and a sequence.
-    case 1: return {"", me_.run().upgrades ? root() + "/k" : root()};
+    case 1: return {"", root()};
     case 2: return {space(), suffix};
     case 3: return {space(), "m" + suffix};
     case 4: return {"", root() + "/k"};
@@ -135,7 +134,6 @@ void StoreGenerator::add_precondition(auto& request) {
     case 3: request.if_value = seen.value; break;
     case 4:
       // What a prepared part has in place of its commit timestamp, and a guess at that timestamp.
-      if (me_.run().options.raft.members.level < kIsolationLevel) break;
       request.if_revision =
           chance("store.pending", 50) ? store::kPendingTimestamp : state_.objects.back().timestamp + 1;
       break;

@@ -52,8 +52,12 @@ void Execution::import_key(const std::string& space, const store::ImportedKey& k
 }
 
 machine::Outcome Execution::write(const store::ImportRequest& request) {
-  if (!allows(request)) return failure(ErrorCode::Conflict);
   const std::string& space = request.space;
+  start_counter(space);
+  if (objects_.imports.contains(space) && objects_.imports.at(space).step == request.step &&
+      request.leases.size() > INT64_MAX - objects_.counters.of(space).value)
+    return failure(ErrorCode::Exhausted);
+  if (!allows(request)) return failure(ErrorCode::Conflict);
   Import& import =
       objects_.imports.try_emplace(space, Import{.revision = state_.keys.revision(space)}).first->second;
   store::ImportReply reply{.step = ++import.step, .timestamp = choices_.timestamp};
@@ -65,12 +69,11 @@ machine::Outcome Execution::write(const store::ImportRequest& request) {
   touched_.push_back({space});
 
   const Moment& now = moment({space, ""});
-  std::uint64_t& issued = objects_.numbers[space];
   for (const store::ImportedLease& lease : request.leases) {
     if (lease.lease_ms == 0) continue;
     const machine::Lock* known = objects_.holder({lease.name, 0});
-    const std::uint64_t token =
-        known != nullptr ? known->token : issued = std::max(issued + 1, choices_.first_token);
+    const std::uint64_t token = known != nullptr ? known->token : objects_.counters.issue(space);
+    objects_.counters.end_request();
     if (known == nullptr && reply.first_token == 0) reply.first_token = token;
     objects_.locks.change([&](Locks& locks) {
       locks.import(now,
@@ -87,6 +90,7 @@ machine::Outcome Execution::write(const store::ImportRequest& request) {
     if (std::ranges::none_of(state_.keys.live({space}), is_attached) &&
         std::ranges::none_of(state_.keys.live(KeySet{}), is_attached))
       objects_.locks.change([&](Locks& locks) { locks.end(now, claim); });
+    may_have_emptied_a_root_ = true;
   }
 
   reply.revision = std::max(import.revision, request.finish_at);

@@ -21,9 +21,10 @@ void KeyAges::asked(ClientRef client, const machine::Request& request) {
   if (!request.key) return;
   const Key key{machine::time_of(machine::request_key("", *request.key)), findings_->now(),
                 store::is_ephemeral(request), machine::is_port_key(*request.key)};
-  const auto [known, is_new] = keys_.try_emplace(*request.key, key);
-  pending_.insert_or_assign(client, known->second);
-  if (!is_new) return;
+  pending_.insert_or_assign(client, keys_.try_emplace(*request.key, key).first->second);
+  ++attempts_;
+  // A key has a record under each partition key, and a free-form one may get a new record.
+  if (!records_.insert(model::record_id_of(request)).second && key.time) return;
   // A long response counts as several records.
   const auto* it = std::get_if<machine::Transaction>(&request.operation);
   const std::uint64_t steps =
@@ -47,6 +48,8 @@ void KeyAges::answered(const node::ClientReply& reply) {
     case ErrorCode::KeysFull:
       is_right = key.time ? may_be_full(key) && may_be_ahead_by(key, Duration{ahead_max.ns / 8})
                           : may_be_full(key) || plan_->disk_quota_bytes != 0;
+      // An old cluster runs out of numbers for its records.
+      is_right = is_right || attempts_ > INT64_MAX - plan_->beginning.next_order;
       break;
     default: break;
   }

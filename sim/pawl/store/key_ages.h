@@ -3,11 +3,13 @@
 // It knows only the keys that clients have sent, and what the nodes' clocks have shown.
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "core/node/effects.h"
 #include "sim/oracle/findings.h"
 #include "sim/pawl/plan.h"
+#include "sim/pawl/store/idempotency_records.h"
 
 namespace pawl::sim {
 
@@ -36,6 +38,8 @@ class KeyAges {
   Findings* findings_;
   std::map<std::string, Key> keys_;
   std::map<ClientRef, Key> pending_;
+  std::set<model::RecordId> records_;
+  std::uint64_t attempts_ = 0;
   /// An upper bound on what all records count against the capacity.
   std::uint64_t places_ = 0;
   /// The most that a node's clock has been behind true time.

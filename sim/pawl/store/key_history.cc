@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "sim/pawl/model/roots.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim::model {
 

@@ -71,12 +71,7 @@ using machine::Outcome;
 
 bool StateView::holds(const machine::Condition& condition, bool doubts_history) const {
   const auto* on_keys = std::get_if<machine::StoreCondition>(&condition);
-  if (on_keys == nullptr) {
-    Counters unused(Beginning{});
-    return Sequences(state.objects[serial].sequences)
-        .apply({}, machine::Transaction{{condition}, {}}, unused)
-        .has_value();
-  }
+  if (on_keys == nullptr) return state.objects[serial].sequences.holds(condition);
   const store::KeyCompare& compare = *on_keys->compare;
   const KeySet keys = keys_of(compare);
   const auto live = state.keys.live(keys, {serial});
@@ -103,7 +98,7 @@ Outcome Execution::apply(const machine::StoreOperation& operation) {
                                                                     : write(request);
     } else {
       const KeySet& keys = touched_.emplace_back(keys_of(request));
-      return view({keys.space, keys.key}).read_step(operation);
+      return view({keys.space, keys.key}).read(operation);
     }
   };
   return std::visit(dispatch, operation.step->value);
@@ -136,8 +131,7 @@ std::optional<Expiry> Execution::expiry(const KeyName& name, std::uint64_t ttl_m
                                         std::uint64_t expire_at_ms) {
   if (ttl_ms == 0 && expire_at_ms == 0) return Expiry{};
   constexpr std::uint64_t kHundredYearsMs = 3'155'760'000'000;
-  const auto now_ms =
-      static_cast<std::uint64_t>(moment(name).clock.value_or(moment(name).wall).ns / 1'000'000);
+  const auto now_ms = static_cast<std::uint64_t>(moment(name).clock.ns / 1'000'000);
   if (ttl_ms == 0 && expire_at_ms <= now_ms) return std::nullopt;
   const Duration ttl = milliseconds(
       static_cast<std::int64_t>(ttl_ms != 0 ? ttl_ms : std::min(expire_at_ms - now_ms, kHundredYearsMs)));
@@ -152,7 +146,7 @@ Outcome Execution::put(Target& target, const std::optional<Bytes>& value) {
   if (target.is_sequence()) {
     objects_.sequence_expiries.erase(key);
     if (value && target.expiry.at.ns != 0) objects_.sequence_expiries[key] = target.expiry;
-    if (!value) objects_.sequences.names().write({}, key, std::nullopt);
+    if (!value) std::ignore = delete_sequence(key);
   }
   if (target.is_sequence() || (!value && !target.before)) return store::result({reply});
 
@@ -180,6 +174,7 @@ Outcome Execution::put(Target& target, const std::optional<Bytes>& value) {
 void Execution::erase(const KeyName& name) {
   Target it = target(name);
   std::ignore = put(it, std::nullopt);
+  objects_.counters.end_request();
 }
 
 Outcome Execution::write_sequential(store::SetKeyRequest set) {
@@ -282,8 +277,9 @@ Outcome Execution::write(const store::DeleteRangeRequest& request) {
   const bool is_manual = objects_.compaction(request.space).manual.value_or(false);
   for (const KeyWrite* found : state_.keys.live(keys_of(request))) {
     Target it = target({request.space, found->entry.key});
-    if (const auto limit = moment(it.name).history_limit; limit && !is_manual) {
-      reply.history_limit = reply.history_bytes == 0 ? *limit : std::min(reply.history_limit, *limit);
+    if (!is_manual) {
+      const std::uint64_t limit = moment(it.name).retention.history_bytes;
+      reply.history_limit = reply.history_bytes == 0 ? limit : std::min(reply.history_limit, limit);
       reply.history_bytes += bytes_in_history(*found);
     }
     std::ignore = put(it, std::nullopt);

@@ -4,7 +4,8 @@
 
 namespace pawl::sim::model {
 
-LockState::LockState() : data_(std::make_shared<const Data>()) {}
+LockState::LockState(std::uint64_t under_one_max)
+    : data_(std::make_shared<const Data>(Data{Locks(under_one_max), {}})) {}
 
 const machine::Lock* LockState::holder(const machine::Guard& guard) const {
   for (const auto& [lock, holds] : claims())
@@ -15,10 +16,9 @@ const machine::Lock* LockState::holder(const machine::Guard& guard) const {
 std::vector<HolderChange> LockState::change(const std::function<void(Locks&)>& edit) {
   Data next{data_->model, {}};
   edit(next.model);
-  next.model.names().take_gone();
   std::vector<HolderChange> changes = next.model.take_holder_changes();
   next.claims =
-      std::get<machine::LocksListed>(*next.model.query(machine::LockList{.limit = UINT64_MAX}, {})).claims;
+      std::get<machine::LocksListed>(*next.model.query(machine::LockList{.limit = UINT64_MAX})).claims;
   data_ = std::make_shared<const Data>(std::move(next));
   return changes;
 }

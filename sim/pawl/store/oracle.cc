@@ -5,17 +5,16 @@
 #include <algorithm>
 #include <numeric>
 
-#include "core/base/check.h"
 #include "core/base/tunable.h"
 #include "core/machine/commit/footprint.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/audit/entry_forecast.h"
-#include "sim/pawl/model/replays.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/refusals.h"
+#include "sim/pawl/store/replays.h"
 
 namespace pawl::sim {
 namespace {
@@ -38,6 +37,11 @@ std::optional<machine::Request> transaction_behind(const node::Ask& ask, std::ui
 }
 
 }  // namespace
+
+void StoreOracle::booted(NodeId node) {
+  uncoordinated_.erase(node);
+  std::erase_if(calls_, [&](const auto& it) { return it.second.node == node; });
+}
 
 void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask, node::WhenNotLeader way) {
   if (const auto* request = std::get_if<machine::Request>(&ask)) {
@@ -85,7 +89,6 @@ void StoreOracle::stepped(NodeId node, WallTime wall, std::span<const GroupStep>
   key_ages_.clock_shows(wall);
   std::set<SerialOrder::AttemptId> attempts;
   for (const GroupStep& group : groups) {
-    has_any_node_retired_ = has_any_node_retired_ || group.status.is_retiring;
     for (const node::FromClient& input : group.asked) {
       const auto* request = std::get_if<machine::Request>(&input.content);
       const auto* prepare = request == nullptr ? nullptr : commit::request_as<commit::Prepare>(*request);
@@ -99,7 +102,9 @@ void StoreOracle::stepped(NodeId node, WallTime wall, std::span<const GroupStep>
   for (const SerialOrder::AttemptId& attempt : attempts) {
     if (order_.knows(attempt)) continue;
     std::deque<machine::Request>& waiting = uncoordinated_[node];
-    PAWL_CHECK(!waiting.empty());
+    if (waiting.empty())
+      return findings_->violated(oracle::kRefused, "a node coordinates a request that no client sent",
+                                 "unknown attempt");
     order_.coordinates(attempt, std::move(waiting.front()));
     waiting.pop_front();
   }
@@ -122,7 +127,7 @@ void StoreOracle::committed(GroupId group, const LogBook& logs, const node::Stat
                                                      status.applied.value));
 }
 
-void StoreOracle::answered(const node::ClientReply& reply) {
+void StoreOracle::answered(NodeId node, const node::ClientReply& reply) {
   ++responses_checked_;
   key_ages_.answered(reply);
   leases_.answered(reply);
@@ -135,7 +140,8 @@ void StoreOracle::answered(const node::ClientReply& reply) {
                         "no cause");
   if (ephemeral_.answered(reply)) return;
   const auto found = calls_.extract(reply.client);
-  if (!found) return findings_->violated(oracle::kSerializable, "a response matches no pending request");
+  if (!found || found.mapped().node != node)
+    return findings_->violated(oracle::kSerializable, "a response matches no pending request");
   const Call& call = found.mapped();
   check_latency(call);
   if (const auto* page = reply.outcome ? store::reply_as<store::ReadEventsReply>(*reply.outcome) : nullptr)
@@ -150,7 +156,6 @@ void StoreOracle::answered(const node::ClientReply& reply) {
 }
 
 std::string StoreOracle::check(const Call& call, const machine::Outcome& response) {
-  if (awaits_an_upgrade(call.ask, response, *plan_)) return {};
   if (!call.is_valid) {
     const bool is_refused = !response && response.error().code == ErrorCode::InvalidArgument;
     return is_refused || is_unavailable(response) ? "" : "the request is malformed";
@@ -180,7 +185,12 @@ std::string StoreOracle::check_write(const Call& call, const machine::Outcome& r
     return transaction != nullptr && was_true_since(order_.state(), *transaction, first, response,
                                                     !request.key || writes_.is_replay(request, response));
   };
-  if (writes_.is_replay(request, response)) {
+  // Any other response to a request with an idempotency key comes from an entry since its arrival.
+  const bool needs_no_entry =
+      std::holds_alternative<machine::Transaction>(request.operation) ||
+      !commit::group_of(request, plan_->options.groups) ||
+      (plan_->disk_quota_bytes != 0 && !response && response.error().code == ErrorCode::KeysFull);
+  if (needs_no_entry && writes_.is_replay(request, response)) {
     if (model::has_false_mark(request.operation, response, order_.state().objects.back().sequences))
       return "that incarnation has not ended";
     // The record of a transaction without holds has not been compared with the model yet.
@@ -197,7 +207,7 @@ std::string StoreOracle::check_write(const Call& call, const machine::Outcome& r
   if (exceeds_a_limit(order_.state(), call.start.serial, request, response)) return {};
   // A leader may renew a lease without an entry.
   if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
-      renew != nullptr && !request.key)
+      renew != nullptr && !request.key && !renew->owner)
     return check_read(order_.state(), machine::LockAwait{renew->name, renew->token}, call.start, response);
   const machine::Outcome* expected = writes_.last_result(request);
   return expected == nullptr ? "the model has no such result" : "the model's result is " + to_text(*expected);
@@ -225,7 +235,6 @@ bool StoreOracle::may_exceed_quota(const machine::Request& request) const {
 std::string StoreOracle::check_refusal(const machine::Outcome& response) const {
   if (response) return {};
   const ErrorCode code = response.error().code;
-  if (code == ErrorCode::ShuttingDown && !has_any_node_retired_) return "no node is shutting down";
   // Only these runs are known to stay far from every limit.
   const auto is_shrunk = [](const tunable::Definition& it) { return tunable::is_shrunk(it.name); };
   const bool is_quiet = plan_->service.store_response != Duration{} && plan_->faults.empty() &&

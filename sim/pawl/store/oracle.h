@@ -1,6 +1,5 @@
 #pragma once
-// Checks every response of a run with store workloads against one model of the whole cluster. It replaces
-// Answers and Routing, which assume that a request belongs to one group.
+// Checks every response against one model of the whole cluster.
 
 #include <deque>
 
@@ -24,20 +23,19 @@ class StoreOracle {
         key_ages_(plan, findings),
         leases_(findings),
         writes_(plan.options.retention.answer_bytes_max, findings),
-        order_(plan.options.groups, writes_, findings),
-        peak_bytes_(plan.options.groups) {
-    order_.state().visits_max = plan.options.visits_max;
-  }
+        order_(plan.options, plan.beginning, writes_, findings),
+        peak_bytes_(plan.options.groups) {}
   StoreOracle(const StoreOracle&) = delete;
   StoreOracle& operator=(const StoreOracle&) = delete;
 
-  void booted(NodeId node) { uncoordinated_.erase(node); }
+  /// The node never responds to what it received before.
+  void booted(NodeId node);
   void asked(NodeId node, ClientRef client, const node::Ask& ask, node::WhenNotLeader way);
   // For each step of a node, in this order.
   void stepped(NodeId node, WallTime wall, std::span<const GroupStep> groups);
   void committed(GroupId group, const LogBook& logs, const node::Status& status,
                  const SerialOrder::LockObserver& observe);
-  void answered(const node::ClientReply& reply);
+  void answered(NodeId node, const node::ClientReply& reply);
 
   /// For what only a client can see.
   void report(std::string_view oracle, const std::string& what) const { findings_->violated(oracle, what); }
@@ -72,7 +70,6 @@ class StoreOracle {
   WriteChecks writes_;
   SerialOrder order_;
   std::map<ClientRef, Call> calls_;
-  bool has_any_node_retired_ = false;
   /// Each node's transactions across groups whose first Prepare or Probe has not appeared yet.
   std::map<NodeId, std::deque<machine::Request>> uncoordinated_;
   /// The most that each group has counted against the quotas.

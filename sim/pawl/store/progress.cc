@@ -12,9 +12,9 @@
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/fields.h"
 #include "core/machine/store/operations.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 namespace {
@@ -103,8 +103,7 @@ std::uint64_t produced_bytes(const machine::Outcome& outcome) {
 
 void ProgressChecks::observe(const GroupReplay::Step& step, const machine::Rules& rules) {
   if (step.queued) {
-    if (rules.level >= kIsolationLevel && !step.holds_whole_group)
-      check_bystander(step.queued->request, rules.level);
+    if (!step.holds_whole_group) check_bystander(step.queued->request);
     queued_.emplace(step.queued->ticket, step.queued->request);
   }
   if (step.request) check_order(*step.request);
@@ -112,26 +111,17 @@ void ProgressChecks::observe(const GroupReplay::Step& step, const machine::Rules
     check_order(done);
     queued_.erase(done.ticket);
   }
-  if (rules.level < kIsolationLevel) return;
   check_work(step, rules.visits_max);
   check_total_work(step, rules.visits_max);
 }
 
-void ProgressChecks::check_bystander(const machine::Request& queued, FeatureLevel level) const {
+void ProgressChecks::check_bystander(const machine::Request& queued) const {
   const std::string_view name = machine::sequence_name(queued.operation);
   const std::string_view root = name.empty() ? name : model::root_of(name);
   const auto is_release = [&](const auto& it) {
     const auto* release = std::get_if<machine::LockRelease>(&it.second.operation);
     return release != nullptr && release->name == name;
   };
-  // A fault of feature level 3, whose entries must replay as they did.
-  const auto lists_sequences = [](const auto& it) {
-    const auto* read = commit::request_as<commit::LoggedRead>(it.second);
-    return read != nullptr && std::holds_alternative<machine::SequenceList>(*read->query);
-  };
-  if (level < kCleanupLevel && root.starts_with(kBystanderKeys) &&
-      std::ranges::any_of(queued_, lists_sequences))
-    return;
   const auto is_earlier_attempt = [&](const auto& it) { return queued.key && it.second.key == queued.key; };
   if (std::ranges::any_of(queued_, is_earlier_attempt)) return;
   const bool is_renewal = std::holds_alternative<machine::LockRenew>(queued.operation);

@@ -23,7 +23,7 @@ class ProgressChecks {
   void observe(const GroupReplay::Step& step, const machine::Rules& rules);
 
  private:
-  void check_bystander(const machine::Request& queued, FeatureLevel level) const;
+  void check_bystander(const machine::Request& queued) const;
   void check_order(const GroupReplay::Executed& done) const;
   void check_bytes(const GroupReplay::Executed& done, std::uint64_t visits_max);
   void check_work(const GroupReplay::Step& step, std::uint64_t visits_max);

@@ -40,26 +40,24 @@ bool is_in_directory(const machine::Operation& command, const machine::Answer& a
 
 }  // namespace
 
-bool SerialOrder::accept_range_command(const Executed& done) {
+bool SerialOrder::is_range_command(const machine::Request& request) {
   const auto is_command = []<class T>(const T&) {
     return std::is_same_v<typename T::Reply, store::RangeChangeReply>;
   };
-  const auto* operation = std::get_if<machine::StoreOperation>(&done.request.operation);
-  if (operation == nullptr || !std::visit(is_command, operation->step->value)) return false;
+  const auto* operation = std::get_if<machine::StoreOperation>(&request.operation);
+  return operation != nullptr && std::visit(is_command, operation->step->value);
+}
+
+void SerialOrder::check_range_command(const Executed& done) {
   if (!is_range_result_allowed(done.request, done.outcome))
     findings_->violated(oracle::kSerializable,
                         fmt::format("{} had the result {}, which contradicts the earlier splits and merges",
                                     to_text(node::Ask(done.request)), to_text(done.outcome)),
                         "range command");
-  writes_->add_result(done.request, done.outcome);
-  return true;
 }
 
 /// The model knows the splits. Each part of a move that was prepared may have left one more boundary.
 bool SerialOrder::is_range_result_allowed(const machine::Request& request, const machine::Outcome& outcome) {
-  // KeyAges judges the refusals of a key, and a retry repeats the first result.
-  if (writes_->is_replay(request, outcome)) return true;
-  if (request.key && !range_command_keys_.insert(*request.key).second) return true;
   const auto* split = store::request_as<store::SplitRangeRequest>(request.operation);
   const auto* merge = store::request_as<store::MergeRangesRequest>(request.operation);
   const auto* move = store::request_as<store::MoveRangeRequest>(request.operation);

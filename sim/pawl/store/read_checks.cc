@@ -151,7 +151,7 @@ std::optional<machine::Outcome> read_only_step(const model::StateView& view, con
   if (const auto* get = std::get_if<machine::SequenceGet>(&step)) return view.read(*get);
   const auto* operation = std::get_if<machine::StoreOperation>(&step);
   if (operation == nullptr || store::writes(*operation)) return std::nullopt;
-  machine::Outcome expected = view.read_step(*operation);
+  machine::Outcome expected = view.read(*operation);
   if (const auto* result = std::get_if<machine::StoreResult>(given)) allow_shorter_ttl(expected, *result);
   return expected;
 }

@@ -9,8 +9,9 @@
 #include "core/machine/store/work.h"
 #include "core/machine/store/writer.h"
 #include "core/machine/validate.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/store/request_limits.h"
+#include "sim/pawl/store/roots.h"
+#include "sim/pawl/store/validity.h"
 
 namespace pawl::sim {
 namespace {
@@ -83,19 +84,15 @@ bool may_be_shortened(const machine::Outcome& outcome, std::uint64_t answer_byte
 
 bool is_well_formed(const node::Ask& ask, const Plan& plan) {
   const auto validate = [&](const auto& it) {
-    return machine::validate(it, plan.options.request_limits).has_value();
+    const machine::RequestLimits& limits = plan.options.request_limits;
+    return model::is_without_keys(ask) ? model::is_valid(it, limits)
+                                       : machine::validate(it, limits).has_value();
   };
   if (!std::visit(validate, ask) || names_a_wrong_group(ask, plan.options.groups)) return false;
   const auto* request = std::get_if<machine::Request>(&ask);
   return request == nullptr || !request->guard || !model::Locks::is_one(request->operation) ||
          plan.options.groups == 1 ||
          model::root_of(request->guard->lock) == model::root_of(machine::sequence_name(request->operation));
-}
-
-bool awaits_an_upgrade(const node::Ask& ask, const machine::Outcome& outcome, const Plan& plan) {
-  return !outcome && outcome.error().code == ErrorCode::Unsupported &&
-         std::visit([](const auto& it) { return commit::required_level(it); }, ask) >
-             plan.options.raft.members.level;
 }
 
 }  // namespace pawl::sim

@@ -17,7 +17,5 @@ bool may_be_shortened(const machine::Outcome& outcome, std::uint64_t answer_byte
 
 /// Otherwise a node must refuse it as InvalidArgument.
 bool is_well_formed(const node::Ask& ask, const Plan& plan);
-/// Whether the outcome is Unsupported, and the run began below the request's feature level.
-bool awaits_an_upgrade(const node::Ask& ask, const machine::Outcome& outcome, const Plan& plan);
 
 }  // namespace pawl::sim

@@ -18,15 +18,27 @@ bool holds_whole_group(const commit::Ledger& ledger) {
   return std::ranges::any_of(ledger.holds(), is_group) || std::ranges::any_of(ledger.queue(), is_group);
 }
 
+machine::StoredState state_at(const Beginning& beginning) {
+  machine::StoredState state{.head = beginning.head()};
+  for (const machine::Sequence& it : beginning.sequences) state.add(it);
+  return state;
+}
+
 }  // namespace
+
+GroupReplay::GroupReplay(const Beginning& beginning, std::uint64_t locks_under_one_max)
+    : machine_(state_at(beginning), locks_under_one_max) {
+  context_.index = beginning.index;
+}
 
 void GroupReplay::apply(const Command* command, const std::function<void(const Step&)>& observe) {
   context_.index = context_.index.next();
   if (command == nullptr) return;
   const machine::ApplyContext logged = context_of(context_.index, *command);
   context_ = logged;
-  if (command->rules.level >= kIsolationLevel) clock_ = command->wall;
-  context_.wall = std::max(context_.wall, machine_.calendar());
+  clock_ = command->wall;
+  context_.wall = std::max(context_.wall, calendar_);
+  if (!command->is_one_clock) calendar_ = context_.wall;
   std::vector<machine::Outcome> outcomes;
   const std::vector<machine::Request> requests = command->requests.unpack();
   // The state machine relies on this for plain writes, and does not check them again.

@@ -8,6 +8,7 @@
 
 #include "core/machine/state_machine.h"
 #include "core/node/command.h"
+#include "sim/pawl/beginning.h"
 
 namespace pawl::sim {
 
@@ -37,6 +38,8 @@ class GroupReplay {
     std::vector<machine::StoreRow> versions{};
   };
 
+  GroupReplay(const Beginning& beginning, std::uint64_t locks_under_one_max);
+
   /// Applies the next entry; `command` is null for Raft's own.
   void apply(const Command* command, const std::function<void(const Step&)>& observe);
 
@@ -44,7 +47,7 @@ class GroupReplay {
   /// Of the latest entry.
   const machine::ApplyContext& context() const { return context_; }
   /// As model::Moment::clock.
-  std::optional<WallTime> clock() const { return clock_; }
+  WallTime clock() const { return clock_; }
 
  private:
   void note_pause();
@@ -52,7 +55,9 @@ class GroupReplay {
 
   machine::StateMachine machine_;
   machine::ApplyContext context_{};
-  std::optional<WallTime> clock_;
+  WallTime clock_;
+  /// The latest time that several clocks have agreed on.
+  WallTime calendar_;
   std::uint64_t visits_ = 0;
   /// The count at the last pause, and the most between two pauses of this step.
   std::uint64_t paused_at_ = 0;

@@ -6,16 +6,16 @@
 #include <set>
 
 #include "core/base/marks.h"
+#include "core/base/overloaded.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
-#include "sim/pawl/model/replays.h"
-#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/refusals.h"
+#include "sim/pawl/store/roots.h"
 
 namespace pawl::sim {
 namespace {
@@ -34,13 +34,24 @@ void for_each_change(const machine::Operation& operation, const machine::Outcome
 
 void add_numbers(const machine::Operation& operation, const machine::Outcome& outcome,
                  model::ClusterChoices& choices) {
+  if (!outcome && outcome.error().code == ErrorCode::Exhausted) choices.is_exhausted = true;
   for_each_change(operation, outcome, [&](const std::string& name, const auto& answer) {
-    const auto add = [&](const auto& it) {
-      if constexpr (requires { it.revision; }) choices.numbers[name].push_back(it.revision);
-      if constexpr (requires { it.sequence; }) choices.numbers[name].push_back(it.sequence.revision);
-      if constexpr (requires { it.lock; }) choices.numbers[name].push_back(it.lock.token);
-      if constexpr (requires { it.token; }) choices.numbers[name].push_back(it.token);
-    };
+    std::set<std::uint64_t>& numbers = choices.numbers[std::string(model::root_of(name))];
+    const auto add = Overloaded{[&](const machine::Reserved& it) {
+                                  // INCR on a key reports the key's revision.
+                                  if (it.incarnation != 0) numbers.insert(it.revision);
+                                },
+                                [&](const machine::StoreResult& it) {
+                                  const auto* step = store::reply_as<store::ImportReply>(it);
+                                  if (step != nullptr && step->first_token != 0)
+                                    numbers.insert(step->first_token);
+                                },
+                                [&](const auto& it) {
+                                  if constexpr (requires { it.sequence; })
+                                    numbers.insert(it.sequence.revision);
+                                  if constexpr (requires { it.lock; }) numbers.insert(it.lock.token);
+                                  if constexpr (requires { it.token; }) numbers.insert(it.token);
+                                }};
     std::visit(add, answer);
   });
 }
@@ -65,14 +76,26 @@ std::set<std::string> compacted_spaces(const GroupReplay::Step& step) {
 
 }  // namespace
 
+SerialOrder::SerialOrder(const node::Options& options, const Beginning& beginning, WriteChecks& writes,
+                         Findings& findings)
+    : findings_(&findings),
+      writes_(&writes),
+      state_{.keys = model::KeyHistory(options.groups),
+             .objects = {model::Objects{.sequences = model::Sequences(beginning),
+                                        .locks = model::LockState(options.locks_under_one_max),
+                                        .counters = model::Counters(beginning)}},
+             .visits_max = options.visits_max},
+      progress_(options.groups, ProgressChecks(findings)) {
+  for (GroupId group; group.value < options.groups; group = group.next()) {
+    replays_.emplace_back(beginning.of_group(group, options.groups), options.locks_under_one_max);
+    records_.emplace_back(beginning.next_order);
+  }
+}
+
 void SerialOrder::apply(GroupId group, const Command* command, const LockObserver& observe) {
   group_ = group;
   observe_locks_ = observe;
   expired_claims_ = expired_keys_ = 0;
-  if (command != nullptr) {
-    state_.transactions_check_kinds = command->rules.level >= kIsolationLevel;
-    state_.alter_keeps_expiry = command->rules.level >= kCleanupLevel;
-  }
   const std::uint64_t requests_per_trim = tunable::value_of("limit.requests-per-trim");
   std::uint64_t steps = 0;
   std::uint64_t changes = count_history();
@@ -82,6 +105,7 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
           row.version);
     changes += step.versions.size();
     progress_[group.value].observe(step, command->rules);
+    if (step.begins_entry) records_[group.value].begin_entry(moment(), step.entry_requests);
     if (step.begins_entry && command->outage.ns != 0) extend_leases();
     // An entry trims between its requests too, by the settings that were in force before this step.
     if (steps++ > requests_per_trim) follow_compactions(compacted_spaces(step));
@@ -114,15 +138,12 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
 model::Moment SerialOrder::moment() const {
   const machine::ApplyContext& context = replay(group_).context();
   const auto& floors = state_.objects.back().number_floors;
-  return {.group = group_,
-          .index = {},
-          .now = context.now,
+  return {.now = context.now,
           .wall = context.wall,
+          .retention = context.retention,
           .outage = context.outage,
           .clock = replay(group_).clock(),
-          .number_floor = floors.contains(group_) ? floors.at(group_) : 0,
-          .history_limit = context.rules.level >= kUndoLevel ? std::optional(context.retention.history_bytes)
-                                                             : std::nullopt};
+          .number_floor = floors.contains(group_) ? floors.at(group_) : 0};
 }
 
 /// A token that is still to come has not ended: the refusal of its request is remembered.
@@ -133,10 +154,9 @@ bool SerialOrder::has_ended(const std::optional<machine::Guard>& guard) const {
   // The group's counter already includes the numbers that the rest of this step takes.
   model::ClusterChoices later;
   for (const Executed& it : upcoming_) add_numbers(it.request.operation, it.outcome, later);
-  const std::uint64_t issued = objects.numbers.contains(root) ? objects.numbers.at(root) : 0;
+  const std::uint64_t issued = objects.counters.of(guard->lock).issued;
   const auto is_new = [&](std::uint64_t number) { return number > issued && number <= guard->token; };
-  for (const auto& [name, numbers] : later.numbers)
-    if (model::root_of(name) == root && std::ranges::any_of(numbers, is_new)) return false;
+  if (std::ranges::any_of(later.numbers[root], is_new)) return false;
   return guard->token <= replay(state_.keys.group_of({"", guard->lock})).machine().counter_of(root);
 }
 
@@ -147,7 +167,7 @@ void SerialOrder::execute(const Executed& done) {
   if (!done.outcome && done.outcome.error().code == ErrorCode::Overloaded &&
       (done.ticket != 0 || ledger.is_queue_full()))
     return;
-  if (ranges::is_moved(done.outcome) || accept_range_command(done)) return;
+  if (ranges::is_moved(done.outcome)) return;
   if (!std::holds_alternative<machine::CommitOperation>(done.request.operation))
     return execute_in_group(done);
   if (!done.outcome) {
@@ -159,15 +179,17 @@ void SerialOrder::execute(const Executed& done) {
     // A replaced part keeps its first moment.
     Prepared& part = prepared_.try_emplace({group_.value, vote->number}, Prepared{moment()}).first->second;
     // Its reply compares a deletion with the history's limit in the entry that replaced it.
-    part.moment.history_limit = moment().history_limit;
+    part.moment.retention = moment().retention;
     part.prepare = *commit::request_as<commit::Prepare>(done.request);
     part.vote = *vote;
     // By the model, not by the vote.
     part.vote.guard_ended = has_ended(part.prepare.guard);
   }
-  if (const auto* decided = commit::reply_as<commit::Decided>(*done.outcome);
-      decided != nullptr && !decided->instead)
-    decide(*commit::request_as<commit::Decide>(done.request));
+  if (const auto* decided = commit::reply_as<commit::Decided>(*done.outcome)) {
+    const commit::Decide& decision = *commit::request_as<commit::Decide>(done.request);
+    follow_record(decision, *decided);
+    if (!decided->instead) decide(decision);
+  }
 }
 
 std::uint64_t SerialOrder::timestamp_of(const std::string& name, const auto& answer) const {
@@ -203,34 +225,26 @@ void SerialOrder::execute_in_group(const Executed& done) {
   // A request ends the overdue holders of the locks that it names.
   expire_locks();
   const auto* release = std::get_if<machine::LockRelease>(&request.operation);
-  if (release == nullptr || !release->is_over) writes_->count_end(request);
-  if (writes_->is_replay(request, actual)) {
-    const machine::Outcome marked =
-        model::replayed(request.operation, actual, state_.objects.back().sequences);
-    if (marked == actual) return;
-    return findings_->violated(oracle::kSerializable,
-                               fmt::format("the retry of {} got {}; the model's result is {}",
-                                           to_text(node::Ask(request)), to_text(actual), to_text(marked)),
-                               "mark of a retry");
-  }
-  if (writes_->is_remembered(request))
-    return findings_->violated(
-        oracle::kSerializable,
-        fmt::format("the retry of {} got another result: {}", to_text(node::Ask(request)), to_text(actual)),
-        "retry");
-
-  if (exceeds_a_limit(state_, state_.serial(), request, actual)) {
-    writes_->add_result(request, actual);
-    return writes_->remember(request, actual);
+  // Leaders end leases, and split and move ranges, without being asked.
+  if ((release == nullptr || !release->is_over) && !is_range_command(request)) writes_->count_end(request);
+  writes_->add_result(request, actual);
+  if (is_settled_by_key(done)) return;
+  const bool has_lost_guard = has_ended(request.guard);
+  if (is_range_command(request)) check_range_command(done);
+  if (is_range_command(request) || exceeds_a_limit(state_, state_.serial(), request, actual)) {
+    if (!has_lost_guard) remember(request, actual);
+    return;
   }
 
   model::ClusterChoices choices{.moments = {{group_, moment()}},
+                                .is_in_step = ticket == 0,
                                 .has_failed_condition = !actual && actual.error().code == ErrorCode::Conflict,
                                 .received = writes_->first_received(request)};
-  if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation))
+  // A renewal that was queued has waited for the holds, though a later request of this step may have a new
+  // one.
+  if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
+      renew != nullptr && ticket == 0)
     choices.is_lock_held = replay(group_).machine().ledger().holds_whole_root(model::root_of(renew->name));
-  if (const auto* step = actual ? store::reply_as<store::ImportReply>(*actual) : nullptr)
-    choices.first_token = step->first_token;
   add_numbers(request.operation, actual, choices);
   for_each_change(request.operation, actual, [&](const std::string& name, const auto& answer) {
     // A receipt is the first step, and the model derives later revisions from its timestamp.
@@ -238,7 +252,6 @@ void SerialOrder::execute_in_group(const Executed& done) {
       choices.timestamp = std::max(choices.timestamp, timestamp_of(name, answer));
   });
   model::Execution execution(state_, std::move(choices));
-  const bool has_lost_guard = has_ended(request.guard);
   const machine::Outcome expected = execution.run(request);
   if (!model::matches(expected, actual))
     return findings_->violated(
@@ -246,28 +259,43 @@ void SerialOrder::execute_in_group(const Executed& done) {
         fmt::format("group {} executed {} with the result {}; the model's result is {}", group_.value,
                     to_text(node::Ask(request)), to_text(actual), to_text(expected)),
         "result");
-  writes_->add_result(request, actual);
-  if (!has_lost_guard) writes_->remember(request, actual);
-  if (!actual) return;
-  commit(execution, &request);
-  observe_locks_({replay(group_).context().index, {&request, 1}, {&actual, 1}, execution.holder_changes()});
+  if (!has_lost_guard) remember(request, actual);
+  CommittedEntry entry{replay(group_).context().index, {&request, 1}, {&actual, 1}};
+  if (actual) {
+    commit(execution, &request);
+    entry.holders = execution.holder_changes();
+  }
+  observe_locks_(entry);
+}
+
+bool SerialOrder::is_prepared(std::span<const commit::HoldId> holds) const {
+  const auto is_known = [&](const commit::HoldId& hold) {
+    const auto part = prepared_.find({hold.group, hold.number});
+    return part != prepared_.end() &&
+           (part->second.prepare.transfer || knows(attempt_of(part->second.prepare)));
+  };
+  if (std::ranges::all_of(holds, is_known)) return true;
+  findings_->violated(oracle::kSerializable, "a decision names a part that no client's request has prepared",
+                      "unknown part");
+  return false;
 }
 
 void SerialOrder::decide(const commit::Decide& decision) {
   std::vector<commit::HoldId> holds = decision.others;
   if (decision.number != 0) holds.push_back({group_.value, decision.number});
   if (holds.empty()) return writes_->remember_read(decision);
+  if (!is_prepared(holds)) return;
   const commit::Prepare& any = prepared_.at({holds.front().group, holds.front().number}).prepare;
   if (any.transfer) return move_range(*any.transfer, holds, decision.timestamp);
   const machine::Request& request = coordinated_.at(attempt_of(any));
-  if (writes_->is_remembered(request))
+  if (writes_->has_used_up_key(request))
     return findings_->violated(oracle::kSerializable, to_text(node::Ask(request)) + " was decided twice",
                                "decided twice");
   if (decision.record && exceeds_a_limit(state_, writes_->first_serial(request), request, *decision.record))
     return writes_->remember(request, *decision.record);
 
-  model::ClusterChoices choices{.timestamp = decision.timestamp,
-                                .received = writes_->first_received(request)};
+  model::ClusterChoices choices{
+      .timestamp = decision.timestamp, .was_prepared = true, .received = writes_->first_received(request)};
   bool had_lost_guard = false;
   bool meets_import = false;
   for (const commit::HoldId& hold : holds) {

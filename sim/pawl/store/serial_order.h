@@ -8,8 +8,10 @@
 #include "core/machine/commit/messages.h"
 #include "core/machine/store/version.h"
 #include "core/node/commit/task.h"
+#include "core/node/group/options.h"
 #include "sim/pawl/oracle/committed_entry.h"
 #include "sim/pawl/store/execution.h"
+#include "sim/pawl/store/idempotency_records.h"
 #include "sim/pawl/store/progress.h"
 #include "sim/pawl/store/replay.h"
 #include "sim/pawl/store/write_checks.h"
@@ -22,13 +24,8 @@ class SerialOrder {
   using AttemptId = std::pair<std::uint64_t, std::uint64_t>;
   using LockObserver = std::function<void(const CommittedEntry&)>;
 
-  SerialOrder(std::uint64_t groups, WriteChecks& writes, Findings& findings)
-      : findings_(&findings),
-        writes_(&writes),
-        state_{model::KeyHistory(groups)},
-        replays_(groups),
-        progress_(groups, ProgressChecks(findings)),
-        stale_expiries_(groups) {}
+  SerialOrder(const node::Options& options, const Beginning& beginning, WriteChecks& writes,
+              Findings& findings);
 
   /// Stays the same when the coordinator retries at another owner of a range.
   static AttemptId attempt_of(const auto& message) {
@@ -60,14 +57,24 @@ class SerialOrder {
   void execute(const Executed& done);
   void execute_in_group(const Executed& done);
   void decide(const commit::Decide& decision);
+  /// Reports a decision whose parts or request the logs have not shown.
+  bool is_prepared(std::span<const commit::HoldId> holds) const;
   std::uint64_t timestamp_of(const std::string& name, const auto& answer) const;
   void commit(model::Execution& execution, const machine::Request* request);
   bool has_ended(const std::optional<machine::Guard>& guard) const;
   model::Moment moment() const;
 
+  // retries.cc
+  /// Checks a request whose idempotency key keeps it from running. False if it must run.
+  bool is_settled_by_key(const Executed& done);
+  /// The request has run, and has not lost its guard for good.
+  void remember(const machine::Request& request, const machine::Outcome& outcome);
+  void follow_record(const commit::Decide& decision, const commit::Decided& decided);
+
   // range_moves.cc
-  /// Accepts the result of a split, merge or move command, which changes no key. False for other requests.
-  bool accept_range_command(const Executed& done);
+  /// A split, merge or move command, which changes no key.
+  static bool is_range_command(const machine::Request& request);
+  void check_range_command(const Executed& done);
   bool is_range_result_allowed(const machine::Request& request, const machine::Outcome& outcome);
   void move_range(const commit::RangeTransfer& transfer, std::span<const commit::HoldId> holds,
                   std::uint64_t timestamp);
@@ -86,7 +93,7 @@ class SerialOrder {
   void check_version(const model::KeyName& name, const store::VersionPtr& version);
   void check_group_without_holds() const;
   void check_claims_without_holds() const;
-  void check_stale_expiries();
+  void check_stale_expiries() const;
   /// The changes in the history of all the group's spaces.
   std::uint64_t count_history() const;
   void check_history_size(std::uint64_t dropped_changes) const;
@@ -103,8 +110,7 @@ class SerialOrder {
   model::ClusterState state_;
   std::vector<GroupReplay> replays_;
   std::vector<ProgressChecks> progress_;
-  /// By group: the times to live of sequences that are gone, which feature levels below 4 keep.
-  std::vector<std::uint64_t> stale_expiries_;
+  std::vector<model::IdempotencyRecords> records_;
   /// By group: the revision above which its new spaces start.
   std::map<GroupId, std::uint64_t> revision_floors_;
   std::map<AttemptId, machine::Request> coordinated_;
@@ -115,8 +121,6 @@ class SerialOrder {
   std::map<model::KeyName, std::optional<Duration>> in_transit_;
   /// By space: where ranges were split and not merged again.
   std::map<std::string, std::set<std::string>> splits_;
-  /// The idempotency keys of the range commands that have run.
-  std::set<std::string> range_command_keys_;
   std::uint64_t commits_across_groups_ = 0;
   // During apply().
   GroupId group_;

@@ -99,10 +99,6 @@ void SerialOrder::expire_keys(const GroupReplay::Step& step) {
     const bool expires =
         is_sequence ? live.empty() && expiry.is_due(moment().now)
                     : next_stored(name) == row.version.get() && !live.empty() && is_due(*live.front());
-    // What an earlier feature level has left also counts against the entry's limit.
-    const bool may_be_stale =
-        stale_expiries_[group_.value] > 0 || replay(group_).context().rules.level < kCleanupLevel;
-    if (!expires && is_sequence && step.begins_entry && may_be_stale) ++expired_keys_;
     if (!expires) continue;
     PAWL_SOMETIMES("oracle.sequence-expires", is_sequence);
     PAWL_SOMETIMES("oracle.key-ends-with-its-session", !expiry.is_due(moment().now));
@@ -160,15 +156,14 @@ void SerialOrder::check_group_without_holds() const {
     if (is_here(name) && expiry.is_due(now)) mismatch("a sequence outlived its time to live", {"", name});
   const auto timed =
       std::ranges::count_if(objects.sequence_expiries, [&](const auto& it) { return is_here(it.first); });
-  if (std::cmp_not_equal(
-          stored.keys().space(store::kSequenceExpiries).key_count() - stale_expiries_[group_.value], timed))
+  if (std::cmp_not_equal(stored.keys().space(store::kSequenceExpiries).key_count(), timed))
     mismatch("the stored times to live of sequences differ from the model's", {});
   if (replay(group_).context().index.value % kEntriesPerRecount == 0)
     if (const std::string fault = recount(stored, state_, group_); !fault.empty())
       findings_->violated(oracle::kAccounting, fmt::format("group {}: {}", group_.value, fault), "recount");
 
-  const machine::Query all = machine::SequenceList{.prefix = {}, .limit = kListPageMax};
-  auto expected = std::get<machine::Listed>(*objects.sequences.query(all, {})).sequences;
+  const machine::SequenceList all{.prefix = {}, .limit = UINT32_MAX};
+  auto expected = objects.sequences.list(all).sequences;
   std::erase_if(expected, [&](const machine::Sequence& it) { return !is_here(it.name); });
   if (expected != std::get<machine::Listed>(*stored.query(all)).sequences)
     findings_->violated(oracle::kSerializable,
@@ -192,28 +187,19 @@ void SerialOrder::check_claims_without_holds() const {
   if (count != stored.count()) mismatch("a claim is stored that the model lacks", {});
 }
 
-/// From feature level 4 on no request leaves one, and each entry erases some of the older ones.
-void SerialOrder::check_stale_expiries() {
+void SerialOrder::check_stale_expiries() const {
   const machine::StateMachine& stored = replay(group_).machine();
-  std::uint64_t count = 0;
-  std::string name;
   stored.keys().space(store::kSequenceExpiries).for_each_live({}, [&](const store::VersionPtr& it) {
     const machine::Outcome found = stored.query(machine::SequenceGet{std::string(it->key())});
     if (found && it->view() == std::to_string(std::get<machine::Found>(*found).sequence.incarnation))
       return true;
-    ++count;
-    name = it->key();
-    return true;
-  });
-  const std::uint64_t before = std::exchange(stale_expiries_[group_.value], count);
-  if (replay(group_).context().rules.level < kCleanupLevel) return;
-  PAWL_SOMETIMES("oracle.upgrade-erases-stale-expiries", before > 0);
-  if (count > before - std::min(before, tunable::value_of("limit.key-expiries-per-entry")))
     findings_->violated(
         oracle::kAccounting,
         fmt::format("group {}, entry {}: the time to live of the deleted sequence {} is still stored",
-                    group_.value, replay(group_).context().index.value, name),
+                    group_.value, replay(group_).context().index.value, it->key()),
         "stale expiry");
+    return false;
+  });
 }
 
 std::uint64_t SerialOrder::count_history() const {

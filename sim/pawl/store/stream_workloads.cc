@@ -88,7 +88,7 @@ class StreamClient {
       return send(store::operation({store::CommitOffsetRequest{stream_, "c", some_offset(), partition_}}));
     const auto& page = *store::reply_as<store::ReadStreamReply>(*outcome);
     store::CommitOffsetRequest offset{stream_, "c", page.next_offset, partition_, page.state->committed};
-    if (me_.run().options.raft.members.level >= kIsolationLevel) offset.if_stream_id = page.stream_id;
+    offset.if_stream_id = page.stream_id;
     me_.think();
     choose_partition();
     machine::Transaction transaction{{}, {append(), store::operation({offset})}};

@@ -154,16 +154,23 @@ class WatchClient {
     if (draw_.chance("watch.small_total", 30)) options.total_bytes = 600;
     if (draw_.chance("watch.few_lanes", 15)) options.lanes_max = groups_ + 1;
     if (draw_.chance("watch.impatient", 30)) options.unread_timeout = milliseconds(400);
-    // As during an upgrade, a cursor of either form can reach a node that writes the other.
-    cluster_.level = draw_.chance("watch.names_the_cluster", 70) ? kUndoLevel : kCleanupLevel;
     hub_.shut_down(now());
     hub_ = new_hub(options);
     polls_.clear();
     for (auto& [id, watch] : std::exchange(watches_, {})) {
       if (!watch.spec.cursor.empty()) try_damaged_cursor(watch.spec);
       if (watch.cursor_names_cluster) try_foreign_cursor(watch.spec);
+      if (watch.cursor_names_cluster && draw_.chance("watch.old_cursor", 30)) use_old_cursor(watch);
       if (!draw_.chance("watch.closes", 20)) add(std::move(watch));
     }
+  }
+
+  /// Clients may have stored cursors from before release 0.4.0, which do not name the cluster.
+  void use_old_cursor(Watch& watch) const {
+    const auto positions = cluster_.read(watch.spec, watch.spec.cursor);
+    if (!positions) return;
+    watch.spec.cursor = client::encode_cursor(client::cursor_scope(watch.spec, groups_), *positions);
+    watch.cursor_names_cluster = false;
   }
 
   /// A cursor that was changed, cut or taken from a watch on other keys must be refused.
@@ -184,8 +191,7 @@ class WatchClient {
   /// Another cluster has another history, whether or not it has as many groups.
   void try_foreign_cursor(const client::WatchSpec& spec) {
     PAWL_SOMETIMES("client.sends-a-cursor-to-another-cluster");
-    const client::CursorFormat other{groups_ + draw_.below("watch.other_groups", 2), ~cluster_.cluster,
-                                     cluster_.level};
+    const client::CursorFormat other{groups_ + draw_.below("watch.other_groups", 2), ~cluster_.cluster};
     if (!is_refused(other, spec, ErrorCode::Compacted))
       me_.blame("a watch accepted another cluster's cursor");
   }
@@ -265,10 +271,7 @@ class WatchClient {
   }
 
   void check(Watch& watch, const client::WatchBatch& batch) {
-    watch.cursor_names_cluster = cluster_.level >= kUndoLevel;
-    if (!watch.cursor_names_cluster &&
-        !client::decode_cursor(client::cursor_scope(watch.spec, groups_), watch.groups.size(), batch.cursor))
-      me_.blame("a watch returned a cursor that a node of an earlier release cannot read");
+    watch.cursor_names_cluster = true;
     if (watch.spec.ephemeral) return check_ephemeral(watch, batch);
     const auto ends = cluster_.read(watch.spec, batch.cursor);
     if (!ends) return me_.blame("a watch returned an invalid cursor");

@@ -35,9 +35,15 @@ void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation)
                               store::request_as<store::DeleteSpaceRequest>(request.operation) == nullptr &&
                               store::request_as<store::DeleteCounterRequest>(request.operation) == nullptr;
   if (may_have_guard && draw.chance("store.guarded", 25)) request.guard = draw.guard();
-  const bool is_port = me.run().options.raft.members.level >= kUndoLevel && draw.chance("store.is_port", 25);
-  if (draw.chance("store.idempotent", 60))
-    request.key = is_port ? machine::kPortKeyMark + me.fresh_key() : me.fresh_key();
+  PAWL_SOMETIMES("client.writes-after-an-upgrade", me.run().upgrades && me.level() == kSupportedLevel);
+  const bool is_port = draw.chance("store.is_port", 25);
+  if (draw.chance("store.idempotent", 60)) {
+    request.key = me.fresh_key();
+    if (is_port)
+      request.key->insert(0, 1, machine::kPortKeyMark);
+    else if (draw.chance("store.free_form_key", 20))
+      request.key->insert(0, "order-");
+  }
   if (const auto valid = machine::validate(request); !valid && !me.run().draws_boundaries)
     me.blame("a well-formed request is invalid: " + valid.error().detail);
   if (request.key && draw.chance("store.races_itself", 10)) me.ask_and_go_on(request);
@@ -179,7 +185,7 @@ void key_writer_script(PawlSession& me) {
   StoreGenerator draw(me);
   const auto alone = Overloaded{[](const machine::SequenceGet&) -> machine::Operation { std::unreachable(); },
                                 [](const auto& step) -> machine::Operation { return step; }};
-  if (me.run().options.raft.members.level >= kIsolationLevel && draw.chance("store.skips_revisions", 20))
+  if (draw.chance("store.skips_revisions", 20))
     submit(me, draw,
            store::operation({store::CompactRequest{.space = draw.space(), .skip_to = 1000 + me.number()}}));
   while (me.goes_on()) {
@@ -188,9 +194,7 @@ void key_writer_script(PawlSession& me) {
     if (draw.chance("store.ends_timed_sequence", 4)) end_timed_sequence(me, draw);
     if (draw.chance("store.patches_large_value", 4)) patch_large_value(me, draw);
     if (draw.chance("store.deletes_space", 5)) delete_space_or_prefix(me, draw);
-    // Below that level a node refuses it before its coordinator, by whose order the oracle finds
-    // transactions.
-    if (me.run().options.raft.members.level >= kUndoLevel && draw.chance("store.deletes_within_history", 6)) {
+    if (draw.chance("store.deletes_within_history", 6)) {
       auto deletion = request_for<store::DeleteRangeRequest>(draw.range());
       deletion.within_history = true;
       submit(me, draw, store::operation({deletion}));

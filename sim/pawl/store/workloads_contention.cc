@@ -55,7 +55,7 @@ class SimulatedPort final : public transactions::Port, public transactions::Back
   std::uint64_t group_count() const override { return me_.run().options.groups; }
 
   void submit(transactions::Ask ask, std::function<void(const Response&)> done) override {
-    done({submit(std::move(ask)), group_count(), me_.run().options.raft.members.level});
+    done({submit(std::move(ask)), group_count()});
   }
   void post(machine::Request request) override { std::ignore = submit(std::move(request)); }
   void yield(std::function<void()> next) override { next(); }
@@ -77,7 +77,7 @@ class SimulatedPort final : public transactions::Port, public transactions::Back
     // Each older transaction needs two turns at most: one on its contended keys, and one on all.
     std::uint64_t rivals = 0;
     for (const ClientPlan& it : me_.run().clients) rivals += it.script == Script::Bystander ? 0 : it.count;
-    if (attempts_ > 2 * rivals + 2 && me_.run().options.raft.members.level >= kIsolationLevel)
+    if (attempts_ > 2 * rivals + 2)
       me_.store_oracle().report(oracle::kFairness, "a transaction keeps conflicting although it takes turns");
   }
 
@@ -196,9 +196,8 @@ void run_waiting_scripts(PawlSession& me, StoreGenerator& draw) {
         {script_of(steps, draw.chance("contention.batch_fails", 20)), {"{p}tickets", "{p}hot"}});
   }
   std::set<std::string> numbers;
-  for (const auto& result :
-       transactions::run_batch({.run = {}, .began = wall_of(me), .id = port.fresh_id()}, scripts,
-                               {port.group_count(), me.run().options.raft.members.level}, port))
+  for (const auto& result : transactions::run_batch({.run = {}, .began = wall_of(me), .id = port.fresh_id()},
+                                                    scripts, port.group_count(), port))
     if (result && !numbers.insert(result->reply).second) me.blame("two scripts of a batch got one number");
 }
 
@@ -230,9 +229,7 @@ void book_twice(PawlSession& me, Duration thinking) {
     };
     bookings += run_interactively(me, steps, thinking, key) ? 1 : 0;
   }
-  // Below feature level 3 the key belongs to the name that is written.
-  if (bookings > 1 && me.run().options.raft.members.level >= kIsolationLevel)
-    me.blame("an idempotency key let a transaction commit again");
+  if (bookings > 1) me.blame("an idempotency key let a transaction commit again");
 }
 
 /// More ranges than a small budget allows.

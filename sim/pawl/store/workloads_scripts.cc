@@ -67,12 +67,12 @@ class ScriptPipeline {
 
   void run() {
     me_.choices().vary_quiet("turn.owner");
-    const transactions::ClusterLayout layout{me_.run().options.groups, me_.run().options.raft.members.level};
     for (std::size_t done = 0; done < scripts_.size() && me_.goes_on();) {
       RecordingBackend backend(me_);
       const std::uint64_t id = me_.choices().choose("turn.owner", std::uint64_t{1} << 62U);
-      const auto results = transactions::run_batch({.run = {}, .began = wall(), .id = id, .scope = scope_},
-                                                   std::span(batched_).subspan(done), layout, backend);
+      const auto results =
+          transactions::run_batch({.run = {}, .began = wall(), .id = id, .scope = scope_},
+                                  std::span(batched_).subspan(done), me_.run().options.groups, backend);
       check(std::span(scripts_).subspan(done, results.size()), results, backend);
       done += results.size();
     }

@@ -2,12 +2,14 @@
 // Matches the writes that clients sent, and the responses that they got, with the model's executions.
 
 #include <map>
+#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "core/machine/commit/messages.h"
 #include "sim/oracle/findings.h"
+#include "sim/pawl/store/idempotency_records.h"
 
 namespace pawl::sim {
 
@@ -25,7 +27,8 @@ class WriteChecks {
   void count_end(const machine::Request& request);
 
   void add_result(const machine::Request& request, const machine::Outcome& outcome);
-  /// Uses up a result equal to the response, after the first `earlier` ones. False if there is none.
+  /// Finds a result equal to the response, after the first `earlier` ones. Without an idempotency key a
+  /// result explains only one response.
   bool take_result(const machine::Request& request, std::size_t earlier, const machine::Outcome& response);
   /// Null if there is none.
   const machine::Outcome* last_result(const machine::Request& request);
@@ -34,14 +37,13 @@ class WriteChecks {
   void remember(const machine::Request& request, machine::Outcome outcome);
   /// The same for a read-only transaction that took no hold.
   void remember_read(const commit::Decide& decision);
-  /// Whether this very request has a record, not just its key.
-  bool has_own_record(const machine::Request& request) const {
-    return is_remembered(request) && records_.at(record_name(request)).first == request.operation;
-  }
-  bool is_remembered(const machine::Request& request) const {
-    return request.key && records_.contains(record_name(request));
-  }
-  /// Whether the idempotency key explains the response, so that the request must not run.
+  /// Whether this very request has had a record, not just its key.
+  bool has_own_record(const machine::Request& request) const;
+  /// Whether the latest record of its key is that of this request.
+  bool is_retry(const machine::Request& request) const;
+  /// Whether it must never run. Only a free-form key is new again once its record has gone.
+  bool has_used_up_key(const machine::Request& request) const;
+  /// Whether a record that its idempotency key has had explains the response.
   bool is_replay(const machine::Request& request, const machine::Outcome& response) const;
 
  private:
@@ -57,17 +59,21 @@ class WriteChecks {
     std::uint64_t ended = 0;
     std::vector<Result> results{};
   };
-  /// Only transactions with a receipt use one idempotency key under several partition keys.
-  static std::string record_name(const machine::Request& request);
+  struct Record {
+    machine::Request request;
+    machine::Outcome outcome;
+  };
+  std::span<const Record> records_of(const machine::Request& request) const;
   Attempts& attempts_of(const machine::Request& request);
 
   Findings* findings_;
   std::uint64_t answer_bytes_max_;
   /// By fingerprint, guard token, name and idempotency key.
   std::map<std::tuple<std::uint64_t, std::uint64_t, std::string, std::string>, Attempts> attempts_;
-  std::map<std::string, std::pair<machine::Operation, machine::Outcome>> records_;
+  /// Also those that the cluster has dropped.
+  std::map<model::RecordId, std::vector<Record>> records_;
   /// The transactions under each idempotency key, by their fingerprints. A client may reuse a key.
-  std::map<std::string, std::map<std::uint64_t, machine::Operation>> transactions_;
+  std::map<std::string, std::map<std::uint64_t, machine::Request>> transactions_;
 };
 
 }  // namespace pawl::sim

@@ -9,13 +9,11 @@
 
 namespace pawl::sim {
 
-void StoredVersions::apply(const store::VersionChanges& changes, bool may_pack) {
-  wire::BlockWriter writer(directory_, *this, may_pack);
+void StoredVersions::apply(const store::VersionChanges& changes) {
+  wire::BlockWriter writer(directory_, *this);
   const bool are_blocks_readable = writer.write(changes).has_value();
   PAWL_CHECK(are_blocks_readable);
   for (wire::BlockDirectory::Update& update : writer.take_updates()) directory_.apply(std::move(update));
-  const bool is_readable_after_rollback = directory_.empty();
-  PAWL_CHECK(may_pack || is_readable_after_rollback);
 }
 
 void StoredVersions::add(const machine::StoreRow& row) {

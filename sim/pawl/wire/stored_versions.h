@@ -13,7 +13,7 @@ namespace pawl::sim {
 
 class StoredVersions final : private wire::RowBatch {
  public:
-  void apply(const store::VersionChanges& changes, bool may_pack);
+  void apply(const store::VersionChanges& changes);
   /// A row of a snapshot.
   void add(const machine::StoreRow& row);
   /// Reads all rows as a start does, and checks that they are the versions among `expected`, in order.

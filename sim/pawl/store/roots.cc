@@ -1,11 +1,11 @@
-#include "sim/pawl/model/roots.h"
+#include "sim/pawl/store/roots.h"
 
 #include <set>
 #include <string>
 #include <variant>
 
 #include "core/base/overloaded.h"
-#include "sim/pawl/model/branches.h"
+#include "sim/pawl/store/branches.h"
 
 namespace pawl::sim::model {
 namespace {
@@ -18,17 +18,6 @@ std::string_view tag_of(std::string_view name) {
   if (open == std::string::npos) return {};
   const std::size_t close = name.find('}', open + 1);
   return close == std::string::npos ? std::string_view() : name.substr(open + 1, close - open - 1);
-}
-
-/// CRC-16/XMODEM, bit by bit, makes a slot; the groups have equal ranges of them.
-GroupId group_of_root(std::string_view root, std::uint64_t groups) {
-  constexpr std::uint64_t kSlotCount = 16384;
-  std::uint64_t crc = 0;
-  for (const char c : root) {
-    crc ^= std::uint64_t{static_cast<unsigned char>(c)} << 8U;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc & 0x8000U) != 0 ? (crc << 1U) ^ 0x11021U : crc << 1U;
-  }
-  return {crc % kSlotCount * groups / kSlotCount};
 }
 
 Roots roots_of(const machine::Request& request) {
@@ -64,6 +53,17 @@ std::string_view root_of(std::string_view name) {
   if (const std::string_view tag = tag_of(name); !tag.empty()) return tag;
   const std::size_t slash = name.find('/');
   return slash == 0 ? name : name.substr(0, slash);
+}
+
+/// CRC-16/XMODEM, bit by bit, makes a slot; the groups have equal ranges of them.
+GroupId group_of_root(std::string_view root, std::uint64_t groups) {
+  constexpr std::uint64_t kSlotCount = 16384;
+  std::uint64_t crc = 0;
+  for (const char c : root) {
+    crc ^= std::uint64_t{static_cast<unsigned char>(c)} << 8U;
+    for (int bit = 0; bit < 8; ++bit) crc = (crc & 0x8000U) != 0 ? (crc << 1U) ^ 0x11021U : crc << 1U;
+  }
+  return {crc % kSlotCount * groups / kSlotCount};
 }
 
 GroupId group_of_name(std::string_view name, std::uint64_t groups) {

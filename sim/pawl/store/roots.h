@@ -12,6 +12,7 @@
 namespace pawl::sim::model {
 
 std::string_view root_of(std::string_view name);
+GroupId group_of_root(std::string_view root, std::uint64_t groups);
 GroupId group_of_name(std::string_view name, std::uint64_t groups);
 /// None: its names have several roots, or it lists names that may have.
 std::optional<GroupId> group_of(const node::Ask& ask, std::uint64_t groups);

@@ -1,17 +1,18 @@
 #pragma once
-// The model of the locks: the line before each at each index of the log. As many of its first ones hold the
+// The model of the locks: the line before each. As many of its first ones hold the
 // lock as each of them allows. It shares no code with core/machine.
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/machine/operation.h"
-#include "sim/pawl/model/counters.h"
-#include "sim/pawl/model/moment.h"
-#include "sim/pawl/model/versions.h"
+#include "sim/pawl/store/counters.h"
+#include "sim/pawl/store/moment.h"
 
 namespace pawl::sim::model {
 
@@ -33,18 +34,11 @@ ClusterTime end_after_grace(ClusterTime ends, Duration lease, const Moment& mome
 
 class Locks {
  public:
-  Locks(LogIndex begin, std::uint64_t under_one_max) : names_(begin), under_one_max_(under_one_max) {}
+  explicit Locks(std::uint64_t under_one_max) : under_one_max_(under_one_max) {}
 
   static bool is_one(const machine::Operation& operation);
   static bool is_one(const machine::Query& query);
-  /// As Sequences::is_valid(), for what is its own.
-  static bool is_valid(const machine::Operation& operation, bool is_guarded,
-                       const machine::RequestLimits& limits);
-  static bool is_valid(const machine::Query& query, const machine::RequestLimits& limits);
 
-  /// An entry of so many requests begins: holders get their grace after an outage. Then what is over ends, at
-  /// most 16 + 2 * requests of it, the oldest first.
-  void begin_entry(const Moment& moment, std::size_t requests);
   /// The guard holds. While a transaction holds the partition key, overdue holders stay.
   machine::Outcome apply(const Moment& moment, const machine::Operation& operation,
                          const std::optional<machine::Guard>& guard, Counters& counters,
@@ -55,15 +49,10 @@ class Locks {
   void finish_import(const Moment& moment, const std::string& space);
   /// The claim leaves its line, and before it all whose session it was; returns how many these are together.
   std::size_t end(const Moment& moment, const machine::Guard& claim);
-  /// Whether the lock is held under that token.
-  bool holds(const Moment& moment, const machine::Guard& guard);
-  /// Whether it is, or stands in line.
+  /// Whether the claim holds its lock, or stands in line.
   bool may_hold(const machine::Guard& guard) const;
-  machine::Outcome query(const machine::Query& query, LogIndex at) const;
-  void keep_from(LogIndex oldest) { names_.keep_from(oldest); }
-  auto& names() { return names_; }
-  /// Since begin_entry(), in order.
-  const std::vector<HolderChange>& holder_changes() const { return holder_changes_; }
+  machine::Outcome query(const machine::Query& query) const;
+  /// Since the last call, in order.
   std::vector<HolderChange> take_holder_changes() { return std::exchange(holder_changes_, {}); }
 
  private:
@@ -79,21 +68,23 @@ class Locks {
   };
   using Line = std::vector<Claim>;
 
-  machine::Outcome list(const machine::LockList& list, LogIndex at) const;
+  /// Null if nobody has a claim on the lock.
+  const Line* find(const std::string& name) const;
+  machine::Outcome list(const machine::LockList& list) const;
   /// How many of the line hold the lock.
   static std::size_t holders(const Line& line);
   /// The line before the lock, after those have left who held it for longer than they may.
   Line line_at(const Moment& moment, const std::string& name);
-  void write(const Moment& moment, const std::string& name, Line line);
+  void write(const std::string& name, Line line);
   void end_alone(const Moment& moment, const machine::Guard& claim);
   /// The claims that end with this one.
-  std::vector<machine::Guard> under(const machine::Guard& session, LogIndex at) const;
+  std::vector<machine::Guard> under(const machine::Guard& session) const;
   static void leave(const Moment& moment, Line& line, std::size_t place);
   /// The size of the line if there is none.
   static std::size_t place_of(const Moment& moment, const Line& line, std::uint64_t token);
   static machine::Outcome told(const std::string& name, const Claim& claim);
 
-  Versions<Line> names_;
+  std::map<std::string, Line> lines_;
   std::uint64_t under_one_max_;
   std::vector<HolderChange> holder_changes_;
 };

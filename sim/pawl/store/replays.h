@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "core/machine/operation.h"
-#include "sim/pawl/model/sequences.h"
+#include "sim/pawl/store/sequence_model.h"
 
 namespace pawl::sim::model {
 
@@ -23,8 +23,7 @@ inline machine::Outcome without_marks(machine::Outcome response) {
   return response;
 }
 
-/// Gives each allocation the mark `decide(has_ended, is_marked)`. `has_ended` is by the newest of
-/// `sequences`.
+/// Gives each allocation the mark `decide(has_ended, is_marked)`.
 machine::Outcome with_marks(const machine::Operation& operation, machine::Outcome response,
                             const Sequences& sequences, const auto& decide) {
   if (!response) return response;
@@ -33,8 +32,9 @@ machine::Outcome with_marks(const machine::Operation& operation, machine::Outcom
     auto* numbers = std::get_if<machine::Reserved>(&answer);
     if (reserve == nullptr || numbers == nullptr) return;
     // INCR on a key has no incarnation.
+    const machine::Sequence* now = sequences.find(reserve->name);
     const bool has_ended =
-        numbers->incarnation != 0 && sequences.incarnation_of(reserve->name) != numbers->incarnation;
+        numbers->incarnation != 0 && (now == nullptr || now->incarnation != numbers->incarnation);
     numbers->incarnation_ended = decide(has_ended, numbers->incarnation_ended);
   };
   mark(operation, *response);

@@ -1,4 +1,4 @@
-#include "sim/pawl/model/locks.h"
+#include "sim/pawl/store/lock_model.h"
 
 #include <algorithm>
 #include <optional>
@@ -6,16 +6,12 @@
 #include <tuple>
 #include <utility>
 
-#include "sim/pawl/model/texts.h"
+#include "sim/pawl/store/failure.h"
 
 namespace pawl::sim::model {
 namespace {
 
 using machine::Outcome;
-
-bool is_lease(Duration lease, const machine::RequestLimits& limits) {
-  return limits.lease_min <= lease && lease <= limits.lease_max;
-}
 
 /// A sixteenth longer than is told: the clocks of holders may run slower than those of leaders. Without a
 /// lease nothing but its session ends it.
@@ -28,8 +24,6 @@ ClusterTime renewed_until(ClusterTime now, const machine::LockRenew& renew) {
   const std::int64_t told = renew.lease.ns + renew.lease.ns / 16;
   return now + Duration{renew.is_generous ? 2 * told : told};
 }
-
-Outcome refusal(ErrorCode code) { return std::unexpected(Error{code, {}}); }
 
 }  // namespace
 
@@ -50,95 +44,44 @@ bool Locks::is_one(const machine::Query& query) {
          std::holds_alternative<machine::LockList>(query);
 }
 
-bool Locks::is_valid(const machine::Operation& operation, bool is_guarded,
-                     const machine::RequestLimits& limits) {
-  const std::uint64_t most = limits.name_bytes_max;
-  if (const auto* acquire = std::get_if<machine::LockAcquire>(&operation))
-    return is_name(acquire->name, most) && is_text(acquire->owner, most) &&
-           (is_lease(acquire->lease, limits) || (is_guarded && acquire->lease.ns == 0)) &&
-           acquire->holders_max >= 1 && acquire->holders_max <= limits.lock_holders_max &&
-           (acquire->wait.ns == 0 || is_lease(acquire->wait, limits));
-  if (const auto* renew = std::get_if<machine::LockRenew>(&operation))
-    return is_name(renew->name, most) && is_lease(renew->lease, limits) &&
-           is_text(renew->owner.value_or(""), most);
-  return is_name(std::get<machine::LockRelease>(operation).name, most);
-}
-
-bool Locks::is_valid(const machine::Query& query, const machine::RequestLimits& limits) {
-  if (const auto* list = std::get_if<machine::LockList>(&query))
-    return list->limit >= 1 && list->limit <= limits.list_page_max &&
-           list->prefix.size() <= limits.name_bytes_max && list->after.size() <= limits.name_bytes_max;
-  const std::uint64_t most = limits.name_bytes_max;
-  if (const auto* get = std::get_if<machine::LockGet>(&query))
-    return is_name(get->name, most) && (!get->seen || is_text(get->seen->owner, most));
-  return is_name(std::get<machine::LockAwait>(query).name, most);
+const Locks::Line* Locks::find(const std::string& name) const {
+  const auto found = lines_.find(name);
+  return found == lines_.end() ? nullptr : &found->second;
 }
 
 void Locks::give_grace(const Moment& moment, const std::function<bool(const std::string&)>& is_in_group) {
-  std::vector<std::pair<std::string, Line>> lines;
-  names_.each(moment.index, [&](const std::string& name, const Line& line) {
-    if (is_in_group(name)) lines.emplace_back(name, line);
-    return true;
-  });
-  for (auto& [name, line] : lines) {
-    for (Claim& claim : std::span(line).first(holders(line)))
-      claim.ends = end_after_grace(claim.ends, claim.lease, moment);
-    write(moment, name, std::move(line));
-  }
+  for (auto& [name, line] : lines_)
+    if (is_in_group(name))
+      for (Claim& claim : std::span(line).first(holders(line)))
+        claim.ends = end_after_grace(claim.ends, claim.lease, moment);
 }
 
 void Locks::import(const Moment& moment, const machine::Lock& lock) {
-  const Line* before = names_.newest(lock.name);
+  const Line* before = find(lock.name);
   Line line = before == nullptr ? Line(1) : *before;
   line.front() = {lock.owner, lock.token, lock.lease, held_until(moment.now, {})};
-  write(moment, lock.name, std::move(line));
+  write(lock.name, std::move(line));
 }
 
 void Locks::finish_import(const Moment& moment, const std::string& space) {
-  std::vector<std::pair<std::string, Line>> lines;
-  names_.each(moment.index, [&](const std::string& name, const Line& line) {
-    if (name.starts_with(space + "/") && is_imported(line.front())) lines.emplace_back(name, line);
-    return true;
-  });
-  for (auto& [name, line] : lines) {
+  for (auto& [name, line] : lines_) {
     Claim& claim = line.front();
+    if (!name.starts_with(space + "/") || !is_imported(claim)) continue;
     claim.ends = held_until(moment.now, claim.lease);
     holder_changes_.push_back({{name, claim.token}, true, claim.lease});
-    write(moment, name, std::move(line));
   }
 }
 
-void Locks::begin_entry(const Moment& moment, std::size_t requests) {
-  holder_changes_.clear();
-  if (moment.outage.ns != 0) give_grace(moment, [](const std::string&) { return true; });
-  using Due = std::tuple<ClusterTime, std::string, std::uint64_t>;
-  for (std::size_t ended = 0; ended < 16 + 2 * requests;) {
-    std::optional<Due> first;
-    names_.each(moment.index, [&](const std::string& name, const Line& line) {
-      for (const Claim& claim : line)
-        if (const Due due{claim.ends, name, claim.token};
-            claim.ends <= moment.now && (!first || due < *first))
-          first = due;
-      return true;
-    });
-    if (!first) return;
-    const auto& [ends, name, token] = *first;
-    ended += end(moment, {name, token});
-  }
-}
-
-std::vector<machine::Guard> Locks::under(const machine::Guard& session, LogIndex at) const {
+std::vector<machine::Guard> Locks::under(const machine::Guard& session) const {
   std::vector<machine::Guard> found;
-  names_.each(at, [&](const std::string& name, const Line& line) {
+  for (const auto& [name, line] : lines_)
     for (const Claim& claim : line)
       if (claim.session == session) found.push_back({name, claim.token});
-    return true;
-  });
   return found;
 }
 
 std::size_t Locks::end(const Moment& moment, const machine::Guard& claim) {
-  const std::vector<machine::Guard> with_it = under(claim, moment.index);
+  const std::vector<machine::Guard> with_it = under(claim);
   for (const machine::Guard& each : with_it) end_alone(moment, each);
   end_alone(moment, claim);
   return with_it.size() + 1;
@@ -146,13 +89,13 @@ std::size_t Locks::end(const Moment& moment, const machine::Guard& claim) {
 
 /// It may have left already, as one whose time was over when its turn came.
 void Locks::end_alone(const Moment& moment, const machine::Guard& claim) {
-  const Line* newest = names_.newest(claim.lock);
+  const Line* newest = find(claim.lock);
   if (newest == nullptr) return;
   Line line = *newest;
   for (std::size_t place = 0; place < line.size(); ++place) {
     if (line[place].token != claim.token) continue;
     leave(moment, line, place);
-    return write(moment, claim.lock, std::move(line));
+    return write(claim.lock, std::move(line));
   }
 }
 
@@ -166,21 +109,21 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
       },
       operation);
   if (guard) {
-    for (const Claim& claim : *names_.newest(guard->lock))
-      if (claim.token == guard->token && claim.session) return refusal(ErrorCode::Exhausted);
-    if (under(*guard, moment.index).size() >= under_one_max_) return refusal(ErrorCode::Exhausted);
+    for (const Claim& claim : *find(guard->lock))
+      if (claim.token == guard->token && claim.session) return failure(ErrorCode::Exhausted);
+    if (under(*guard).size() >= under_one_max_) return failure(ErrorCode::Exhausted);
   }
-  const Line* untouched = is_held_by_transaction ? names_.newest(name) : nullptr;
+  const Line* untouched = is_held_by_transaction ? find(name) : nullptr;
   Line line = untouched != nullptr ? *untouched : line_at(moment, name);
   if (const auto* acquire = std::get_if<machine::LockAcquire>(&operation)) {
     line.push_back({acquire->owner, 0, acquire->lease, {}, acquire->holders_max, guard});
     const bool waits = holders(line) < line.size();
-    if (waits && acquire->wait.ns == 0) return refusal(ErrorCode::LockHeld);
-    if (!counters.can_count(name)) return refusal(ErrorCode::Exhausted);
-    line.back().token = counters.count(name);
+    if (waits && acquire->wait.ns == 0) return failure(ErrorCode::LockHeld);
+    if (!counters.can_count(name)) return failure(ErrorCode::Exhausted);
+    line.back().token = counters.issue(name);
     line.back().ends = waits ? moment.now + acquire->wait : held_until(moment.now, acquire->lease);
     const Claim claim = line.back();
-    write(moment, name, std::move(line));
+    write(name, std::move(line));
     if (waits) return machine::InLine{claim.token};
     return told(name, claim);
   }
@@ -188,8 +131,8 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
   const std::uint64_t token =
       renew != nullptr ? renew->token : std::get<machine::LockRelease>(operation).token;
   const std::size_t place = place_of(moment, line, token);
-  if (place == line.size()) return refusal(ErrorCode::Fenced);
-  if (is_imported(line[place])) return refusal(ErrorCode::Unsupported);
+  if (place == line.size()) return failure(ErrorCode::Fenced);
+  if (is_imported(line[place])) return failure(ErrorCode::Unsupported);
   if (renew == nullptr) {
     const bool goes_on = std::get<machine::LockRelease>(operation).only_in_line && place < holders(line);
     if (goes_on) return told(name, line[place]);
@@ -197,55 +140,54 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
     end(moment, {name, token});
     return machine::Released{token};
   }
-  counters.count(name);
+  if (!is_held_by_transaction) counters.count(name);
   const bool is_held = place < holders(line);
   Claim& claim = line[place];
   if (is_held && claim.lease.ns != 0) claim.lease = renew->lease;
   if (renew->owner) claim.owner = *renew->owner;
   claim.ends = std::max(claim.ends, is_held ? renewed_until(moment.now, *renew) : moment.now + renew->lease);
   const Claim renewed = claim;
-  write(moment, name, std::move(line));
+  write(name, std::move(line));
   if (!is_held) return machine::InLine{token};
   return told(name, renewed);
 }
 
-Outcome Locks::list(const machine::LockList& list, LogIndex at) const {
+Outcome Locks::list(const machine::LockList& list) const {
   machine::LocksListed page;
-  names_.each(at, [&](const std::string& name, const Line& line) {
-    if (!name.starts_with(list.prefix)) return true;
+  for (const auto& [name, line] : lines_) {
+    if (!name.starts_with(list.prefix)) continue;
     for (std::size_t place = 0; place < line.size(); ++place) {
       const Claim& claim = line[place];
       if (std::tie(name, claim.token) <= std::tie(list.after, list.after_token)) continue;
       page.more = page.claims.size() == list.limit;
-      if (page.more) return false;
+      if (page.more) return page;
       const machine::Outcome it = told(name, claim);
       page.claims.push_back({std::get<machine::Locked>(*it).lock, place < holders(line)});
     }
-    return true;
-  });
+  }
   return page;
 }
 
-Outcome Locks::query(const machine::Query& query, LogIndex at) const {
-  if (const auto* it = std::get_if<machine::LockList>(&query)) return list(*it, at);
+Outcome Locks::query(const machine::Query& query) const {
+  if (const auto* it = std::get_if<machine::LockList>(&query)) return list(*it);
   if (const auto* get = std::get_if<machine::LockGet>(&query)) {
-    const Line* line = names_.as_of(get->name, at);
-    return line == nullptr ? refusal(ErrorCode::NotFound) : told(get->name, line->front());
+    const Line* line = find(get->name);
+    return line == nullptr ? failure(ErrorCode::NotFound) : told(get->name, line->front());
   }
   const auto& await = std::get<machine::LockAwait>(query);
-  const Line* line = names_.as_of(await.name, at);
-  if (line == nullptr) return refusal(ErrorCode::Fenced);
+  const Line* line = find(await.name);
+  if (line == nullptr) return failure(ErrorCode::Fenced);
   for (std::size_t place = 0; place < line->size(); ++place) {
     const Claim& claim = (*line)[place];
     if (claim.token != await.token) continue;
     if (place >= holders(*line)) return machine::InLine{await.token};
     return told(await.name, claim);
   }
-  return refusal(ErrorCode::Fenced);
+  return failure(ErrorCode::Fenced);
 }
 
 Locks::Line Locks::line_at(const Moment& moment, const std::string& name) {
-  while (const Line* line = names_.newest(name)) {
+  while (const Line* line = find(name)) {
     const auto end_of_holders = line->begin() + static_cast<std::ptrdiff_t>(holders(*line));
     const auto over = std::find_if(line->begin(), end_of_holders,
                                    [&](const Claim& claim) { return claim.ends <= moment.now; });
@@ -255,14 +197,8 @@ Locks::Line Locks::line_at(const Moment& moment, const std::string& name) {
   return {};
 }
 
-bool Locks::holds(const Moment& moment, const machine::Guard& guard) {
-  const Line line = line_at(moment, guard.lock);
-  const auto end = line.begin() + static_cast<std::ptrdiff_t>(holders(line));
-  return std::any_of(line.begin(), end, [&](const Claim& claim) { return claim.token == guard.token; });
-}
-
 bool Locks::may_hold(const machine::Guard& guard) const {
-  const Line* line = names_.newest(guard.lock);
+  const Line* line = find(guard.lock);
   return line != nullptr && std::any_of(line->begin(), line->end(),
                                         [&](const Claim& claim) { return claim.token == guard.token; });
 }
@@ -277,7 +213,7 @@ std::size_t Locks::holders(const Line& line) {
   return 0;
 }
 
-void Locks::write(const Moment& moment, const std::string& name, Line line) {
+void Locks::write(const std::string& name, Line line) {
   const auto holders_of = [](const Line* it) {
     return it == nullptr ? std::span<const Claim>() : std::span(*it).first(holders(*it));
   };
@@ -286,10 +222,13 @@ void Locks::write(const Moment& moment, const std::string& name, Line line) {
       if (std::ranges::find(among, claim.token, &Claim::token) == among.end())
         holder_changes_.push_back({{name, claim.token}, is_grant, claim.lease, claim.session});
   };
-  const std::span<const Claim> before = holders_of(names_.newest(name));
+  const std::span<const Claim> before = holders_of(find(name));
   note_missing(before, holders_of(&line), false);
   note_missing(holders_of(&line), before, true);
-  names_.write(moment.index, name, line.empty() ? std::nullopt : std::optional(std::move(line)));
+  if (line.empty())
+    lines_.erase(name);
+  else
+    lines_[name] = std::move(line);
 }
 
 /// Those whose turn has come by that, and who still wait, have the lock from now on.
