@@ -25,7 +25,8 @@ std::uint64_t largest_revision_bytes(const std::map<model::KeyName, std::vector<
   for (const auto& [name, versions] : stored) {
     std::uint64_t previous_size = 0;
     for (const store::VersionPtr& version : versions) {
-      const std::uint64_t size = version->key().size() + version->size();
+      // A time to live or a session keeps another copy of the key.
+      const std::uint64_t size = (version->has_lifetime() ? 2 : 1) * version->key().size() + version->size();
       most = std::max(most, bytes[version->timestamp] += kChangeBytesMax + size + previous_size);
       previous_size = size;
     }
