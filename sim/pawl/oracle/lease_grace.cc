@@ -36,7 +36,12 @@ void LeaseGrace::stepped(const NodeStep& step) {
   const Duration slow_step = step.slow_time - std::exchange(process.slow_time, step.slow_time);
   if (slow_step > Duration{}) add_slow_work(step.slow_until - slow_step, step.slow_until);
   const LogIndex before = std::exchange(process.last, raft.last);
-  if (raft.role == raft::Role::Leader && step.now <= process.slow_until + heartbeat_)
+  if (raft.role != raft::Role::Leader || before >= raft.last) return;
+  // A leadership transfer can delay the next entry. Its outage then still includes the slow work.
+  const raft::Entry* next = step.machine.raft().entry_at(before.next());
+  const Duration outage = next != nullptr && next->command != nullptr ? next->command->outage : Duration{};
+  const bool is_silence = silence_max_ != Duration{} && outage > silence_max_;
+  if (step.now <= process.slow_until + (is_silence ? std::max(outage, heartbeat_) : heartbeat_))
     for (LogIndex index = before.next(); index <= raft.last; index = index.next())
       slow_work_before_[{raft.term, index}] = process.slow_until - process.slow_from + heartbeat_;
 }
