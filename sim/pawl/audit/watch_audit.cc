@@ -16,6 +16,7 @@ void AuditedWatchHub::add(client::WatchId id, const client::WatchSpec& spec, Ins
     excess_.insert(id);
   else
     watchers_.emplace(id, Watcher{lanes, spec.shared_stream});
+  added_at_ = std::min(added_at_, now);
   hub_.add(id, spec, now);
 }
 
@@ -46,11 +47,12 @@ void AuditedWatchHub::polled(client::PollId id, const machine::Outcome& outcome,
 
 client::WatchOutput AuditedWatchHub::take(Instant now) {
   for (const client::WatchId stream : std::exchange(reading_, {})) read_at_[stream] = now;
+  client::WatchOutput output = hub_.take(now);
+  const Instant since = std::min(now, std::exchange(added_at_, kNever));
+  for (const client::WatchPoll& poll : output.polls)
+    if (!polls_.emplace(poll.id, since).second) report_("two polls share an ID");
   for (const auto& [id, sent_at] : polls_)
     has_had_trouble_ = has_had_trouble_ || now - sent_at >= options_.unavailable_timeout;
-  client::WatchOutput output = hub_.take(now);
-  for (const client::WatchPoll& poll : output.polls)
-    if (!polls_.emplace(poll.id, now).second) report_("two polls share an ID");
   for (const client::WatchBatch& batch : output.batches) check(batch, now);
   for (const client::WatchEnd& end : output.ends) check(end, now);
   check_state(now);

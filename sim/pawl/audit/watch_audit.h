@@ -61,7 +61,9 @@ class AuditedWatchHub {
   std::map<client::WatchId, Watcher> watchers_;
   /// Those beyond the limit of lanes, until the hub has said so.
   std::set<client::WatchId> excess_;
-  /// When each poll that has no outcome yet was sent.
+  /// When the first watch since the last take() was added. The hub waits for its polls from then on.
+  Instant added_at_ = kNever;
+  /// Since when the hub waits for each poll that has no outcome yet.
   std::map<client::PollId, Instant> polls_;
   /// The streams that have acknowledged a batch since the last take(), and when each did so before.
   std::set<client::WatchId> reading_;
