@@ -12,7 +12,6 @@ namespace pawl::sim {
 
 LeaseGrace::LeaseGrace(const node::Options& options, LogIndex begin, Findings& findings)
     : findings_(&findings),
-      gives_grace_(options.raft.members.level >= kIsolationLevel),
       silence_max_(options.lease_checkpoint_interval == Duration{}
                        ? Duration{}
                        : options.lease_checkpoint_interval + options.raft.election_timeout),
@@ -37,13 +36,18 @@ void LeaseGrace::stepped(const NodeStep& step) {
   const Duration slow_step = step.slow_time - std::exchange(process.slow_time, step.slow_time);
   if (slow_step > Duration{}) add_slow_work(step.slow_until - slow_step, step.slow_until);
   const LogIndex before = std::exchange(process.last, raft.last);
-  if (raft.role == raft::Role::Leader && step.now <= process.slow_until + heartbeat_)
+  if (raft.role != raft::Role::Leader || before >= raft.last) return;
+  // A leadership transfer can delay the next entry. Its outage then still includes the slow work.
+  const raft::Entry* next = step.machine.raft().entry_at(before.next());
+  const Duration outage = next != nullptr && next->command != nullptr ? next->command->outage : Duration{};
+  const bool is_silence = silence_max_ != Duration{} && outage > silence_max_;
+  if (step.now <= process.slow_until + (is_silence ? std::max(outage, heartbeat_) : heartbeat_))
     for (LogIndex index = before.next(); index <= raft.last; index = index.next())
       slow_work_before_[{raft.term, index}] = process.slow_until - process.slow_from + heartbeat_;
 }
 
 void LeaseGrace::read_log(const LogBook& logs, LogIndex last) {
-  while (gives_grace_ && index_ < last) {
+  while (index_ < last) {
     index_ = index_.next();
     if (const Command* command = logs.committed_command(index_))
       begin_entry(logs.committed_term(index_), *command);
@@ -81,7 +85,6 @@ void LeaseGrace::begin_entry(Term term, const Command& command) {
 }
 
 void LeaseGrace::committed(const LogBook& logs, const CommittedEntry& entry) {
-  if (!gives_grace_) return;
   read_log(logs, entry.index);
   for (const model::HolderChange& change : entry.holders)
     if (change.is_grant)
