@@ -43,8 +43,10 @@ class Damage : public ::testing::Test {
  protected:
   /// Runs the node while `use` wants it, and ends it with `signal`.
   template <class Use>
-  void with_node(int signal, const Use& use) {
-    PawldProcess node(flags(data_, port_), folder_ / "log");
+  void with_node(int signal, const Use& use, const std::string& confirm = "moved") {
+    std::vector<std::string> given = flags(data_, port_);
+    given.push_back("--confirm=" + confirm);
+    PawldProcess node(given, folder_ / "log");
     ASSERT_TRUE(comes_true([&] {
       RawClient client(port_);
       return client.is_connected() && client.ask({"PING"}) == "+PONG";
@@ -68,8 +70,11 @@ class Damage : public ::testing::Test {
         << refused.log;
     std::filesystem::remove_all(data_);
     std::filesystem::copy(copy, data_, std::filesystem::copy_options::recursive);
-    with_node(SIGTERM,
-              [&](PawldProcess&, RawClient& client) { EXPECT_EQ(client.ask({"GET", "a"}), current); });
+    const Ended doubted = run_pawld(flags(data_, port_), folder_ / "doubted");
+    EXPECT_TRUE(doubted.log.contains("start once with --confirm never")) << doubted.log;
+    with_node(
+        SIGTERM, [&](PawldProcess&, RawClient& client) { EXPECT_EQ(client.ask({"GET", "a"}), current); },
+        "never");
   }
 
   TemporaryFolder folder_;

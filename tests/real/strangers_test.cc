@@ -89,14 +89,14 @@ TEST_F(Strangers, TheLeaderOfAnotherClusterWithTheSameNumbersIsNotFollowed) {
   EXPECT_EQ(next("A3"), ":2");
 }
 
-TEST_F(Strangers, WhoBeganAloneInTheSeatOfAMemberStopsAndDoesAsItIsTold) {
+TEST_F(Strangers, WhoBeganAloneInTheSeatOfAMemberWaitsAndDoesAsItIsTold) {
   start_cluster({"A1", "A2", "A3"});
   EXPECT_EQ(next("A1"), ":1");
   nodes_.erase("A3");
   start("B3", {"--alone", "--peer", address("A3")});
-  EXPECT_EQ(nodes_["B3"]->wait(), 65);
-  EXPECT_TRUE(nodes_["B3"]->log().contains("start it with an empty data directory and --join"))
-      << nodes_["B3"]->log();
+  EXPECT_TRUE(nodes_["B3"]->log_comes_to_hold("restart the empty nodes with --join")) << nodes_["B3"]->log();
+  EXPECT_FALSE(RawClient(port("B3 resp")).ask({"SEQ.NEXT", "a", "CREATE"}).starts_with(':'));
+  nodes_.erase("B3");
   start("C3", {"--peer", address("A3"), "--join", address("A1")});
   EXPECT_EQ(next("C3"), ":2");
 }

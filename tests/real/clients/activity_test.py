@@ -41,7 +41,8 @@ class Activity(AccessTest):
     def take_turn(self, key):
         """Until it expires, other writes of the key wait."""
         def call(verb, **body):
-            return self.rest(f"POST /v1/transactions:{verb}", body, bearer(self.tokens["root"]))["transaction"]
+            return self.rest(f"POST /v1/transactions:{verb}?encoding=base64", body,
+                             bearer(self.tokens["root"]))["transaction"]
         steps = [{step: {"key": b64(key)}} for step in ("get", "set")]
         token = call("execute", transaction=call("begin"), steps=steps)
         self.redis(self.tokens["root"]).ask("SET", key, 1)

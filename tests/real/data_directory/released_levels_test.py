@@ -16,8 +16,8 @@ def hashes(report):
 
 
 def without_revisions(fields):
-    """A restore or recovery continues revisions at its own clock."""
-    return {name: value for name, value in fields.items() if name != "revision"}
+    """A restore or recovery continues revisions at its own clock. Streams show their IDs only from level 3."""
+    return {name: value for name, value in fields.items() if name != "revision" and (name, value) != ("stream_id", "0")}
 
 
 class ReleasedLevels(support.Test):

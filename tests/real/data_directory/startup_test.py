@@ -56,7 +56,7 @@ class Startup(support.Test):
         self.assertEqual(self.request("GET /livez").status, 200)
         response = self.request("GET /readyz")
         self.assertEqual((response.status, response.text), (503, "starting: opening the data directory\n"))
-        marks.write_text("in question\n")
+        marks.write_text("in question\ntouched yes\n")
         while self.request("GET /metrics").status != 200:
             self.assertEqual(self.request("GET /livez").status, 200)
         self.assertEqual(ask(node, "INCR a"), 2)
