@@ -74,6 +74,8 @@ class Long(BackupTest):
             last = fill(node)
             node.kill()
             (node.data / "reserve").unlink()
+            # Each case starts on a copy.
+            set_flag(node, "--confirm", "never")
             whole = node.data.rename(node.data.with_name("whole"))
             journal = [path.relative_to(whole) for path in with_numbers(whole)]
             self.assertGreater(len(journal), 1)
