@@ -112,7 +112,7 @@ TEST(Folder, AnotherFormatIsRefused) {
   write_file(temporary / "d/identity", with_format("13"));
   expect_refused(temporary / "d", kSelf, kExitData, "use a newer pawld");
   write_file(temporary / "d/identity", with_format("1"));
-  expect_refused(temporary / "d", kSelf, kExitData, "`pawld migrate`");
+  expect_refused(temporary / "d", kSelf, kExitData, "`pawld migrate --into NEW-DIR`");
 }
 
 TEST(Folder, ADamagedIdentityIsRefusedAtEveryBit) {
