@@ -187,7 +187,8 @@ class RegroupingCheck {
       bool is_on_record = false;
       for (GroupId group; group.value < before_.group_count(); group = group.next())
         is_on_record = is_on_record || before_.machine(group).answered().remembers(*request);
-      retries.emplace_back(&call, is_on_record);
+      // One that is not on record may run anew in the old cluster alone, which changes the marks of replays.
+      retries.emplace(is_on_record ? retries.begin() : retries.end(), &call, is_on_record);
     }
     return retries;
   }
