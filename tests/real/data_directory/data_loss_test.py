@@ -134,8 +134,8 @@ class DataLoss(BackupTest):
                     first.start()
                 second.kill()
                 third.kill()
-                wait_for(lambda: "is silent now" in self.pawl(first, "status"), "the other cluster's silence")
-                self.assertEqual(ask_once(first, "GET owner"), "-NOTLEADER")
+                wait_for(lambda: ask_once(first, "GET owner") == "-NOTLEADER"
+                         and "is silent now" in self.pawl(first, "status"), "the other cluster to fall silent")
                 self.pawl(first, "init", "--force")
                 self.assertEqual(ask(first, "GET owner"), "new")
                 first.kill()
