@@ -101,7 +101,7 @@ class Access {
   /// Requires the mutex. Null if the credentials are wrong or need Argon2.
   UserPtr find_user(Login& login) const;
   UserPtr match(const Login& login) const;
-  /// Who the caller is while access control is off.
+  /// The caller's identity while access control is off.
   Identity without_policy(const Login& login) const;
   void resolve(const LoginPtr& login);
   void answer_waiting(const LoginPtr& login, const Identity& identity);

@@ -52,7 +52,7 @@ class Folder {
   /// Format 1 has other files than all later formats (real/offline/format1).
   enum class Layout : std::uint8_t { Current, Format1 };
 
-  /// The folder of a node that does not run, whoever's it is. Nothing in it is changed. It may also have a
+  /// Opens the data directory of any stopped node, and changes nothing in it. It may also have a
   /// format that open() refuses until it is migrated. Errors: as with open().
   static std::expected<Folder, Failure> look(const std::string& path, Layout layout = Layout::Current);
 

@@ -1,6 +1,6 @@
 #pragma once
 // How entries that earlier releases wrote differ from today's. No node proposes such entries any more, but a
-// log or a backup can hold them for ever, and their replay must give the results that clients were told.
+// log or a backup can hold them forever, and their replay must give the results that clients received.
 //
 // Only this folder knows the old levels and editions. Other code asks for a rule by its name. The state
 // hashes of the fixtures in tests/real/data_directory guard these rules.

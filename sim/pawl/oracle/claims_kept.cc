@@ -79,7 +79,7 @@ void ClaimsKept::note_entries(const NodeStep& step, Leader& leader) {
     if (entry.command == nullptr) continue;
     Expiries expiries{entry.index, entry.command->now + entry.command->rules.queue_time};
     for (const machine::Request& request : entry.command->requests.others()) {
-      // Who asks for a longer lease may be told so, whatever becomes of that.
+      // A renewal may be promised the longer lease that it asks for, even if it is never applied.
       if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation))
         leader.longest = std::max(leader.longest, in_log(renew->lease));
       const auto* release = std::get_if<machine::LockRelease>(&request.operation);

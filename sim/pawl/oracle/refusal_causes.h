@@ -22,7 +22,7 @@ class RefusalCauses {
 
   /// A client's attempt comes to the node, and is in its next step.
   void asked(NodeId node, const node::FromClient& input);
-  /// The node starts anew: whoever waited there is never answered.
+  /// The node restarts, so its pending requests get no response.
   void booted(NodeId node, const node::Status& status);
   void stepped(const NodeStep& step);
 

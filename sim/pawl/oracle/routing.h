@@ -21,7 +21,7 @@ class Routing {
   Routing(std::uint64_t groups, std::uint64_t listing_width, Findings& findings)
       : groups_(groups), listing_width_(listing_width), findings_(&findings) {}
 
-  /// The node starts anew: whoever waited there is never answered.
+  /// The node restarts, so its pending requests get no response.
   void booted(NodeId node);
   /// A client's attempt comes to the node, and is in its next step.
   void asked(NodeId node, ClientRef client, const node::Ask& ask);
