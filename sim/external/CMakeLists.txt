@@ -24,8 +24,8 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   add_sources(linux linux/threads crash_watch family futexes process_rows processes signal_rows signals spin_loops)
   add_sources(linux linux/time cpu_clocks time_rows timers virtual_clock)
   add_sources(linux linux/memory core_file memory_map memory_rows semaphores shared_segments)
-  add_sources(linux linux/descriptors copies descriptor_copies descriptor_rows descriptors io_waits polling streams
-              transfer_call transfers)
+  add_sources(linux linux/descriptors copies descriptor_copies descriptor_rows descriptors held_files io_waits
+              polling streams transfer_call transfers)
   add_sources(linux linux/files async_io disk_calls file_attributes file_locks file_names file_rows file_status
               file_watches files listings named_pipes paths)
   add_sources(linux linux/sockets datagrams interfaces local_sockets socket_addresses socket_options socket_refusal

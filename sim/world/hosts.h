@@ -74,7 +74,11 @@ class Hosts final : public Victims {
   void pause(HostId host, Duration lasts) override;
   void resume(HostId host) override;
   void leave(HostId host) override { feed(host, Leave{}); }
-  void jump_clock(HostId host, Duration by) override { at(host).clock.jump_wall(by); }
+  void jump_clock(HostId host, Duration by) override {
+    at(host).clock.jump_wall(by);
+    if constexpr (requires { requires S::kWakesAtClockJumps; })
+      if (at(host).node) feed(host, Woken{});
+  }
   void slow_disk(HostId host, std::int64_t factor) override { at(host).disk.set_slow(factor, at(host).life); }
   void hang_disk(HostId host) override { at(host).disk.hang(); }
   void unhang_disk(HostId host) override { at(host).disk.unhang(at(host).life); }

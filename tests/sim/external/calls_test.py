@@ -102,7 +102,8 @@ class AsOnLinux(CallsTest):
 
     def compare(self, program):
         expected = on_linux(program)
-        self.assertEqual(1 + len(re.findall("^@case", program.read_text(), re.MULTILINE)), len(expected))
+        self.assertEqual(1 + len(re.findall("^@case", program.read_text(), re.MULTILINE)),
+                         sum(bool(re.match(r"behaviour \w+:", line)) for line in expected))
         self.on_a_host(f"mkdir empty && cd empty && {shlex.join(PYTHON)} -B ../{program.name}")
         log = (self.directory / "kept/seed-1/check.log").read_text()
         self.assertEqual(expected, re.findall("^behaviour .*", log, re.MULTILINE))

@@ -32,7 +32,7 @@ PROGRAMS = {
     "log_store.c": Program(1, "add n1", 1, "set-full", """
         no-fsync replies-before-fsync fsync-of-wrong-file no-fflush sync-file-range appends-after-torn-tail
         aborts-at-torn-tail no-fsync-after-recovery ignores-full-disk ignores-short-write retries-fsync
-        ignores-fsync-error""", "no-checksum new-file-without-directory-fsync"),
+        ignores-fsync-error trusts-cache-after-fsync-error""", "no-checksum new-file-without-directory-fsync"),
     "mapped_store.c": Program(1, "write n1", 1, "register", "msync-of-wrong-page asynchronous-msync uses-closed-log"),
     "snapshot_store.py": Program(1, "write n1", 1, "register", """
         no-directory-fsync directory-fsync-before-rename overwrites-in-place unlinks-before-rename stale-temporary-file

@@ -98,6 +98,8 @@ if KIND == "client":
     sys.exit()
 exec(AT_START)
 journal = os.open("journal", os.O_RDWR | os.O_CREAT | os.O_APPEND)
+# After a failed sync, the cache may show bytes that the disk will never get.
+os.posix_fadvise(journal, 0, 0, os.POSIX_FADV_DONTNEED)
 # A power cut or a full disk may have left half a line.
 whole = open("journal").read().partition("\0")[0].rpartition("\n")[0]
 os.truncate(journal, len(whole) + bool(whole))

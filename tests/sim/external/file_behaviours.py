@@ -86,17 +86,27 @@ def opening():
     touch("kept", b"abc")
     os.close(os.open("kept", os.O_PATH | os.O_TRUNC))
     sizes = [os.stat("kept").st_size, os.fstat(new_file("kept", os.O_TRUNC)).st_size]
-    attempt(fcntl.fcntl, new_file("kept"), fcntl.F_SETFL, os.O_DIRECT)
     return (os.path.samefile("dangling", "made-through-link"), sizes, attempt(new_file, "."),
             os.write(os.open(os.devnull, os.O_WRONLY | os.O_CREAT | os.O_TRUNC), b"x"))
 
 
 @case
-@differs((3, 0))
-def direct_writes_need_no_alignment():
-    def write(file):
-        return os.write(file, b"abc"), fcntl.fcntl(file, fcntl.F_GETFL) & os.O_DIRECT
-    return attempt(lambda: write(new_file("direct", os.O_DIRECT)))
+@differs((["EINVAL"] * 5, [512, 4096, 0], True, "EINVAL", False, 3, "EINVAL", 3))
+def direct_writes():
+    """Other file systems differ, so power_cut_test.py runs this on ext4."""
+    def attempts():
+        file, memory = new_file("direct", os.O_DIRECT), memoryview(mmap.mmap(-1, 8192))
+        copy, flags = os.dup(file), fcntl.fcntl(file, fcntl.F_GETFL)
+        unaligned = [attempt(os.write, file, memory[:3]), attempt(os.pwrite, file, memory[:512], 100),
+                     attempt(os.pwrite, file, memory[1:513], 0), attempt(os.writev, file, [memory[:100]] * 2),
+                     attempt(os.pwritev, file, [memory[:512]], 1)]
+        aligned = [os.pwrite(file, memory[:512], 512), os.write(file, memory[:4096]), os.write(file, b"")]
+        seen = [unaligned, aligned, bool(flags & os.O_DIRECT), attempt(os.write, copy, b"abc")]
+        fcntl.fcntl(copy, fcntl.F_SETFL, flags & ~os.O_DIRECT | os.O_NOATIME)
+        seen += [bool(fcntl.fcntl(file, fcntl.F_GETFL) & os.O_DIRECT), attempt(os.write, file, b"abc")]
+        fcntl.fcntl(copy, fcntl.F_SETFL, os.O_DIRECT)
+        return (*seen, attempt(os.write, file, b"abc"), attempt(os.write, new_file("direct", os.O_NOATIME), b"abc"))
+    return attempt(attempts)
 
 
 @case
@@ -247,9 +257,17 @@ def reading():
     buffer = ctypes.create_string_buffer(2)
     vector = struct.pack("PQ", ctypes.addressof(buffer), 2)
     os.posix_fadvise(file, 0, 6, os.POSIX_FADV_DONTNEED)
+    os.posix_fadvise(file, 0, 6, os.POSIX_FADV_RANDOM)
     libc.readahead(file, 0, 6)
     return (os.pread(file, 2, 1), call(PREADV, file, vector, 1, 3, 0), buffer.raw, call(277, file, 0, 6, 2),
             [os.lseek(file, 1, whence) for whence in (os.SEEK_SET, os.SEEK_CUR, os.SEEK_END)])
+
+
+@case
+def eviction():
+    file = new_file(touch("evicted", b"abcdef"))
+    return [attempt(os.posix_fadvise, it, 0, size, os.POSIX_FADV_DONTNEED)
+            for it, size in ((file, 0), (file, -1), (900, 0))], os.pread(file, 9, 0)
 
 
 @case

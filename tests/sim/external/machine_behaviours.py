@@ -252,6 +252,23 @@ def no_capabilities():
 
 
 @case
+def last_capability():
+    return next(result for number in range(100) if isinstance(result := call(PRCTL, 23, number), str))
+
+
+@case
+def status_and_content_agree():
+    def agree(path):
+        with open(path, "rb") as file:
+            status, opened, size = os.stat(path), os.fstat(file.fileno()), len(file.read())
+        # The files of /proc and /sys need not tell their sizes.
+        return (status.st_size == opened.st_size == size or not path.startswith("/etc"), status.st_nlink,
+                status.st_mode == opened.st_mode, os.access(path, os.R_OK), os.access(path, os.X_OK))
+    return [agree(path) for path in ("/etc/hosts", "/etc/passwd", "/etc/group", "/etc/nsswitch.conf", "/proc/meminfo",
+                                     "/proc/self/limits", "/sys/devices/system/cpu/online")]
+
+
+@case
 @in_child
 def scheduler():
     last, cpu = max(os.sched_getaffinity(0)), ctypes.c_int()

@@ -45,11 +45,31 @@ WITH_A_FAST_DISK = {
     "replace_and_late_directory_fsync": {"file=n"},
     "replace_and_two_commits": {"file=n pages=n"},
 }
+# For each story of failed_syncs.py: what the program reads, and what a power cut then leaves. The first pair holds
+# while the failed page stays in the cache, and the second if it is evicted at once.
+AFTER_A_FAILED_SYNC = {
+    "retry": (("n", "0"), ("0", "0")),
+    "append": (("nn", "0n"), ("0n", "0n")),
+    "rewrite": (("n", "n"), ("n", "n")),
+    "rewrite_one_byte": (("n", "n"), ("t", "t")),
+    "evict": (("0", "0"), ("0", "0")),
+    "read_directly": (("0", "0"), ("0", "0")),
+}
 LISTEN = python("import socket; s = socket.create_server(('', 80))\nwhile True: s.accept()[0].send(b'x')")
 
 
 def states_in(text, story):
     return {re.sub(r" ?pages=$", "", it) for it in re.findall(f'survives {story} "(.*)"', text)}
+
+
+def fates_in(text):
+    """By story of failed_syncs.py, the pairs of what was read and what has survived."""
+    shown = dict(re.findall(r"shows (\S+) (\w+)", text))
+    fates = {}
+    for name, state in re.findall(r"survives (\S+) (\w+)", text):
+        if name in shown:
+            fates.setdefault(name.partition(".")[0], set()).add((shown[name], state))
+    return fates
 
 
 def fault(kind, lasts_ms):
@@ -97,23 +117,34 @@ while True:
         trace = self.replay(server(f"while {python(retry)}; do :; done & exec {LISTEN}"),
                             block("driver", python("import socket, time\nwhile True: time.sleep(1); "
                                                    "socket.socket().connect_ex(('db', 80))")),
-                            fault("FAILED_DISK", 40), faults_ms=3000, warmup_ms=100)
-        self.assertEqual({"b'old' None EIO None", "b'new' EIO EIO EIO"}, set(re.findall("after EIO (.*)", trace)))
+                            fault("FAILED_DISK", 40), faults_ms=6000, warmup_ms=100)
+        self.assertEqual({"b'old' None EIO None", "b'new' None EIO None", "b'new' EIO EIO EIO"},
+                         set(re.findall("after EIO (.*)", trace)))
         self.assertRegex(trace, "db lost bytes 0 to 4 of f, written by pwrite at .*: their fsync failed")
+
+    def test_what_follows_a_failed_sync(self):
+        run = f"{shlex.join(PYTHON)} -B /data/failed_syncs.py"
+        command = f"mkdir -p w; sync; cd w; {run} look; {run} repeat & exec {LISTEN}"
+        poll = python("import socket, time\nwhile True: time.sleep(1); socket.socket().connect_ex(('db', 80))")
+        self.scenario(server(command, f'files: ["{STORIES}", "{HERE}/failed_syncs.py", "{HERE}/behaviours.py"]'),
+                      block("driver", poll), fault("FAILED_DISK", 30), faults_ms=40_000, warmup_ms=100)
+        self.sim("run s.textproto --no-evidence --rerun-every 0 --keep kept")
+        self.assertEqual({story: set(fates) for story, fates in AFTER_A_FAILED_SYNC.items()},
+                         fates_in((self.directory / "kept/seed-1/db.log").read_text()))
 
 
 class LoopDeviceTest(ServerTest):
-    def mount(self, image):
-        place = image.with_suffix("")
+    def mount(self, image, options=("-o", "loop")):
+        place = self.directory / image.stem
         place.mkdir()
-        mounted = subprocess.run(["mount", "-o", "loop", image, place], capture_output=True, text=True)
+        mounted = subprocess.run(["mount", *options, image, place], capture_output=True, text=True)
         if mounted.returncode != 0:
             self.skipTest(f"nothing can be mounted here: {mounted.stderr}")
         self.addCleanup(subprocess.run, ["umount", place], check=True)
         return place
 
-    def new_disk(self, size):
-        image = self.directory / "disk.img"
+    def new_disk(self, size, place=None):
+        image = self.image = (place or self.directory) / "disk.img"
         try:
             subprocess.run(["/sbin/mkfs.ext4", "-q", "-b", "4096", image, size], check=True, capture_output=True)
         except FileNotFoundError:
@@ -126,7 +157,7 @@ class LoopDeviceTest(ServerTest):
     def cut_power(self, name):
         """Mounts what the disk holds now."""
         copy = self.directory / f"{name}.img"
-        subprocess.run(["cp", "--sparse=always", self.directory / "disk.img", copy], check=True)
+        subprocess.run(["cp", "--sparse=always", self.image, copy], check=True)
         return self.mount(copy)
 
 
@@ -143,6 +174,32 @@ class RealExt4(LoopDeviceTest):
                 [state] = states_in(run(self.cut_power(story), "look", story), story)
                 print(story, "leaves", state)
                 self.assertIn(state, states)
+
+    def test_ext4_keeps_the_pages_of_a_failed_sync(self):
+        """The image lies in a small tmpfs. While that is full, a write to a free block of the disk fails."""
+        def run(place, *arguments):
+            return subprocess.check_output([*PYTHON, "-B", HERE / "failed_syncs.py", *arguments], cwd=place, text=True)
+        store = self.mount(self.directory / "store", ("-t", "tmpfs", "-o", "size=40m"))
+        disk = self.new_disk("32M", store)
+        subprocess.run(["fallocate", "-l", "32M", self.image], check=True)
+        for story, (kept, _) in AFTER_A_FAILED_SYNC.items():
+            with self.subTest(story):
+                # It reports the failure of the story before.
+                subprocess.run(["sync", "-f", disk], capture_output=True)
+                subprocess.run(["/sbin/fstrim", disk], check=True)
+                subprocess.run(["cp", "/dev/zero", store / "filler"], capture_output=True)
+                run(disk, "fail", story)
+                (store / "filler").unlink()
+                # Some kernels fail the read of an evicted page, where others give zeros.
+                shown = run(disk, "act", story).replace("EIO", "0")
+                self.assertEqual({story: {kept}}, fates_in(shown + run(self.cut_power(story), "look")))
+
+    def test_ext4_refuses_the_same_direct_writes(self):
+        def run(**more):
+            return subprocess.run([*PYTHON, "-B", HERE / "file_behaviours.py", "direct_writes"], cwd=disk, check=True,
+                                  capture_output=True, env={**self.environment, **more}).stderr
+        disk = self.new_disk("16M")
+        self.assertEqual(run(ON_LINUX="1"), run())
 
 
 if __name__ == "__main__":

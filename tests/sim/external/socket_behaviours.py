@@ -4,6 +4,7 @@ No result depends on speed: each case waits for the event that it looks at.
 """
 
 import array
+import ctypes
 import fcntl
 import os
 import select
@@ -14,7 +15,7 @@ import termios
 import threading
 from socket import SOL_SOCKET
 
-from behaviours import attempt, later, libc, run, waits
+from behaviours import attempt, later, libc, raw, run, waits
 
 CASES = []
 case = CASES.append
@@ -313,6 +314,32 @@ def signal_interrupts_accept():
     server = listener()
     signal.signal(signal.SIGALRM, stop)
     return attempt(lambda: (signal.setitimer(signal.ITIMER_REAL, 0.02), server.accept()))
+
+
+@case
+def discarding_reads():
+    client, server = pair()
+    client.sendall(b"a" * 40_000 + b"bc")
+    buffer = ctypes.create_string_buffer(b"kept")
+    counts = [raw(libc.recv(server.fileno(), place, size, socket.MSG_TRUNC | flags)) for place, size, flags in (
+        (None, 39_990, socket.MSG_WAITALL), (buffer, 4, socket.MSG_WAITALL), (None, 1, socket.MSG_PEEK),
+        (None, 6, socket.MSG_WAITALL))]
+    rest = server.recv(2, socket.MSG_WAITALL)
+    return counts, buffer.value, rest, raw(libc.recv(server.fileno(), None, 9, socket.MSG_TRUNC | socket.MSG_DONTWAIT))
+
+
+@case
+def user_timeouts():
+    def impatient():
+        end = socket.socket()
+        end.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, 300)
+        return end
+    full = socket.create_server(("127.0.0.1", 0), backlog=0)
+    flooding, waiting = impatient(), impatient()
+    flooding.connect(full.getsockname())
+    select.select([full], [], [])
+    return (waits(0.25, lambda: attempt(waiting.connect, full.getsockname())),
+            waits(0.25, lambda: attempt(flooding.sendall, bytes(16 << 20))))
 
 
 run(CASES)
