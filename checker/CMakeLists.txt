@@ -13,7 +13,7 @@ target_link_libraries(pawl_fmt PUBLIC pawl_warnings)
 target_include_directories(pawl_fmt SYSTEM PUBLIC $<TARGET_PROPERTY:fmt::fmt,INTERFACE_INCLUDE_DIRECTORIES>)
 
 pawl_library(pawl_checker_history
-  history/account.cc history/by_time.cc history/byte_source.cc history/event_fields.cc history/event_forms.cc history/event_process.cc history/event_reader.cc history/history.cc history/keys.cc
+  history/account.cc history/by_time.cc history/byte_source.cc history/controls.cc history/event_fields.cc history/event_forms.cc history/event_process.cc history/event_reader.cc history/history.cc history/key_guess.cc history/keys.cc
   history/large_pages.cc history/lexer.cc history/lexer_pass.cc history/log_lines.cc history/names.cc history/raw_event.cc history/transactions.cc history/value.cc history/writer.cc
   LIBS pawl_fmt)
 
@@ -33,7 +33,7 @@ add_subdirectory(page)
 add_subdirectory(knossos)
 
 pawl_library(pawl_checker_cli
-  cli/arguments.cc cli/brief.cc cli/brought_model.cc cli/cgroup.cc cli/extras.cc cli/junit.cc cli/levels.cc cli/limits.cc cli/live.cc cli/long_transactions.cc cli/memory_limit.cc cli/option_words.cc cli/progress.cc cli/report.cc cli/tallies.cc cli/version.cc
+  cli/arguments.cc cli/brief.cc cli/brought_model.cc cli/cgroup.cc cli/complain.cc cli/extras.cc cli/junit.cc cli/levels.cc cli/limits.cc cli/live.cc cli/long_transactions.cc cli/memory_limit.cc cli/option_words.cc cli/progress.cc cli/report.cc cli/tallies.cc cli/version.cc
   LIBS pawl_checker pawl_checker_own pawl_checker_page pawl_checker_knossos)
 pawl_knows_version(cli/version.cc)
 # CLI11 is slow to compile, so edits to the other files leave this one alone.

@@ -52,6 +52,20 @@ struct PartResult {
   std::uint64_t configurations = 0;  ///< visited by the search
 };
 
+/// What a pass must rest on. Without it the verdict is Unknown. By default, as in Knossos, nothing.
+struct Demands {
+  /// An operation has succeeded, and a read has returned data.
+  bool evidence = false;
+  /// Each kind of operation that was tried has succeeded.
+  bool every_kind = false;
+  /// :time agrees with the order of lines.
+  bool agreeing_times = false;
+  /// Nothing that looks like an operation was ignored.
+  bool all_operations = false;
+  /// No field that is not read seems to hold keys.
+  bool known_keys = false;
+};
+
 struct CheckOptions {
   std::string model;          ///< a name of model_names(); empty: guessed from the functions
   std::optional<Value> init;  ///< the first state; absent: the model's own (a sequencer's is 0)
@@ -79,8 +93,7 @@ struct CheckOptions {
   /// Called once it is certain that a part, and so the history, is not linearizable, before a core of it is
   /// looked for; may be empty.
   std::function<void(const PartResult& part, std::string_view model)> on_refuted;
-  /// Turns a vacuous pass (Result::vacuous) into Unknown.
-  bool requires_evidence = false;
+  Demands demands = {};
 };
 
 struct Result {

@@ -79,29 +79,69 @@ std::expected<void, Damage> require_values(const History& history) {
                                        history.f_name(*write))));
 }
 
-void weigh_evidence(const History& history, const CheckOptions& options, Result& result) {
-  if (result.verdict != Verdict::Linearizable) return;
-  std::string why = missing_evidence(history, options);
-  const bool is_workload = !result.tallies.empty();
-  const bool is_required = options.requires_evidence || (!why.empty() && is_workload);
-  if (why.empty()) why = SuccessCounts(history).never_succeeded(history.names);
-  if (why.empty()) return;
-  // Knossos passes a history in which nothing succeeded, but Elle does not.
-  const bool follows_elle = options.level || options.model == "list-append" || options.model == "rw-register";
-  const bool is_empty_for_elle =
-      follows_elle && std::ranges::count(history.operations, Outcome::Ok, &Operation::outcome) == 0;
-  if (!is_required && !is_empty_for_elle) {
-    result.vacuous = std::move(why);
-    return;
-  }
+Lack lack_of(const Evidence& evidence, const CheckOptions& options) {
+  const Demands& demands = options.demands;
+  const Account& account = evidence.account;
+  if (demands.all_operations && account.unread.count > 0)
+    return {fmt::format("{} ignored {} like operations of clients, first on line {}: give each operation an "
+                        "invocation and a form that pawl-check reads, or use --allow-ignored",
+                        account.unread.count, account.unread.count == 1 ? "line looks" : "lines look",
+                        account.unread.first_line),
+            {}};
+  if (demands.known_keys && !evidence.has_keys && !account.unknown_key_field.empty())
+    return {unknown_key_text(account), {}};
+  const bool depends_on_time =
+      implies(options.level.value_or(Level::StrictSerializable), Level::StrongSnapshotIsolation);
+  if (demands.agreeing_times && depends_on_time && account.misordered.count > 0)
+    return {fmt::format(":time contradicts the order of the lines, first on line {}: use --order time, or "
+                        "--order lines if the lines are in real-time order",
+                        account.misordered.first_line),
+            {}};
+  const std::string& missing = evidence.missing.empty() ? evidence.unanswered_reads : evidence.missing;
+  if (demands.evidence && !missing.empty())
+    return {missing + ", so the history shows nothing about the system; --allow-vacuous accepts that", {}};
+  const std::string& vacuous = evidence.missing.empty() ? evidence.never_succeeded : evidence.missing;
+  return demands.every_kind ? Lack{vacuous, {}} : Lack{{}, vacuous};
+}
+
+void apply_lack(Lack lack, Result& result) {
+  result.vacuous = std::move(lack.vacuous);
+  if (lack.unknown.empty()) return;
   const auto make_unknown = [&](auto& answer) {
     answer.verdict = Verdict::Unknown;
-    answer.reason = why;
+    answer.reason = lack.unknown;
     answer.budget = "evidence";
   };
   make_unknown(result);
   std::ranges::for_each(result.parts, make_unknown);
   result.undecided_count = result.object_count;
+}
+
+void weigh_evidence(const History& history, const CheckOptions& options, Result& result) {
+  if (result.verdict != Verdict::Linearizable) return;
+  const SuccessCounts counts(history);
+  const Evidence evidence{.account = history.account,
+                          .has_keys = has_keys(history),
+                          .missing = missing_evidence(history, options),
+                          .unanswered_reads = counts.unanswered_reads(),
+                          .never_succeeded = counts.never_succeeded(history.names)};
+  // Knossos passes a history in which nothing succeeded, but Elle and Jepsen's workloads do not.
+  const bool follows_elle = options.level || options.model == "list-append" || options.model == "rw-register";
+  const bool is_empty_for_elle =
+      follows_elle && std::ranges::count(history.operations, Outcome::Ok, &Operation::outcome) == 0;
+  const bool is_always_unknown = !evidence.missing.empty() && (is_empty_for_elle || !result.tallies.empty());
+  apply_lack(is_always_unknown ? Lack{evidence.missing, {}} : lack_of(evidence, options), result);
+}
+
+bool has_keys(const History& history) {
+  return std::ranges::any_of(history.operations, [](const Operation& op) { return !op.key.is_nil(); });
+}
+
+std::string unknown_key_text(const Account& account) {
+  return fmt::format(
+      "the field \"{0}\" seems to hold keys, but all operations were checked as one object: use --key-field "
+      "{0}, or --key-field key if it holds none",
+      account.unknown_key_field);
 }
 
 bool is_final_violation(const Result& result) {

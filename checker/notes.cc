@@ -121,6 +121,8 @@ Notes notes_of(const History& history, const Result& result, const CheckOptions&
   const bool has_backward = history.account.backward.count > 0;
   note_backward_times(history.account, is_refuted && has_backward ? overlapping(history, *part) : "", notes);
   if (is_refuted) note_first_value(history, *part, result, options, notes);
+  if (is_refuted && !history.account.unknown_key_field.empty() && !has_keys(history))
+    notes.push_back(unknown_key_text(history.account));
   const auto is_final = [](const Operation& op) { return op.witness->is_final; };
   if (is_refuted && result.model == "counter" && std::ranges::any_of(history.operations, is_final))
     notes.emplace_back("some reads are marked :final?: if the others may be stale, use --model pn-counter");

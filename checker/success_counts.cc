@@ -26,6 +26,18 @@ std::vector<SuccessCounts::Kind> SuccessCounts::kinds(const Names& names) const 
   return called;
 }
 
+std::string SuccessCounts::unanswered_reads() const {
+  Kind reads;
+  for (const Kind& kind : by_symbol_) {
+    if (kind.f != f::Read && kind.f != f::Get) continue;
+    reads.calls += kind.calls;
+    reads.successes += kind.successes;
+  }
+  return reads.calls > 0 && reads.successes == 0
+             ? fmt::format("no read succeeded ({} attempted)", reads.calls)
+             : "";
+}
+
 std::string SuccessCounts::never_succeeded(const Names& names) const {
   std::string text;
   for (const Kind& kind : kinds(names)) {

@@ -24,6 +24,8 @@ class SuccessCounts {
   void add(Symbol f, EventType type);
   /// The kinds that were called, except those that are not meant to succeed.
   std::vector<Kind> kinds(const Names& names) const;
+  /// Says that reads were tried and none returned. Empty otherwise.
+  std::string unanswered_reads() const;
   /// Describes the kinds that never succeeded. Empty if there are none.
   std::string never_succeeded(const Names& names) const;
 

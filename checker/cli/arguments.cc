@@ -8,14 +8,19 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <iostream>
+#include <sstream>
 #include <string_view>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "checker/cli/cgroup.h"
+#include "checker/cli/complain.h"
+#include "checker/cli/decimal_options.h"
 #include "checker/cli/option_words.h"
 #include "checker/cli/version.h"
+#include "checker/history/controls.h"
 #include "checker/history/event_reader.h"
 #include "checker/model/catalog.h"
 #include "checker/workloads/workload.h"
@@ -53,13 +58,14 @@ struct Words {
   std::string nil_read = "value";
   std::string cas_fail = "drop";
   std::string tuples = "guess";
-  std::string order = "lines";
+  std::string order;
   std::string level;
 };
 
 std::expected<void, std::string> settle_words(const Words& words, Arguments& arguments) {
   constexpr Choice<Order> kOrders[] = {{"lines", Order::Lines}, {"time", Order::Time}};
-  auto chosen = choose<Order>("--order", words.order, kOrders, arguments.order);
+  auto chosen =
+      choose<Order>("--order", words.order.empty() ? "lines" : words.order, kOrders, arguments.order);
   const std::pair<std::string_view, const std::string&> others[] = {{"nil-read", words.nil_read},
                                                                     {"cas-fail", words.cas_fail},
                                                                     {"level", words.level},
@@ -75,6 +81,41 @@ std::uint64_t half_of_the_machine() {
   const auto machine = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
                        static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
   return std::min(machine, cgroup_memory_limit("/proc/self/cgroup", "/sys/fs/cgroup")) / 2;
+}
+
+// No report may replace a file that is read, or the other report.
+std::expected<void, std::string> keep_outputs_apart(const Arguments& arguments) {
+  namespace fs = std::filesystem;
+  std::vector<std::string> inputs{arguments.file == "-" ? "/dev/stdin" : arguments.file,
+                                  arguments.model_file};
+  std::istringstream words(arguments.model_command);
+  for (std::string word; words >> word;) {
+    std::erase_if(word, [](char c) { return c == '"' || c == '\''; });
+    inputs.push_back(word);
+  }
+  std::error_code error;
+  // A page has the second name until it is whole.
+  const std::string unfinished_page = arguments.page.empty() ? "" : arguments.page + ".part";
+  for (const std::string& output : {arguments.junit, arguments.page, unfinished_page}) {
+    const auto is_output = [&](const std::string& input) { return fs::equivalent(output, input, error); };
+    if (fs::is_regular_file(output, error) && std::ranges::any_of(inputs, is_output))
+      return std::unexpected(fmt::format("{} is an input file: choose another name for the report", output));
+  }
+  const auto place_of = [&](const std::string& path) {
+    return fs::weakly_canonical(fs::absolute(path), error);
+  };
+  if (!arguments.junit.empty() && !arguments.page.empty() && !fs::is_other(arguments.page, error) &&
+      place_of(arguments.junit) == place_of(arguments.page))
+    return std::unexpected("--junit and --html name the same file: choose another name for one");
+  return {};
+}
+
+// The parser's messages quote the command line.
+int exit_code_of(const CLI::App& app, const CLI::Error& error) {
+  std::ostringstream message;
+  const int code = app.exit(error, std::cout, message);
+  fmt::print(stderr, "{}", escape_controls_in_lines(message.str()));
+  return code == 0 ? 0 : kExitUsage;
 }
 
 // What the flags say in text becomes what check() takes.
@@ -94,13 +135,7 @@ std::expected<void, std::string> settle(Arguments& arguments, double deadline_s)
     }
     arguments.options.init = std::move(*value);
   }
-  for (const std::string& output : {arguments.junit, arguments.page}) {
-    std::error_code error;
-    if (output.empty() || !std::filesystem::is_regular_file(output, error)) continue;
-    if (std::filesystem::equivalent(output, arguments.file, error) ||
-        std::filesystem::equivalent(output, arguments.model_file, error))
-      return std::unexpected(fmt::format("{} is an input file: choose another name for the report", output));
-  }
+  if (auto apart = keep_outputs_apart(arguments); !apart) return apart;
   const auto names = model_names();
   if (!arguments.options.model.empty() && std::ranges::find(names, arguments.options.model) == names.end())
     return std::unexpected(no_such_model(arguments.options.model));
@@ -113,6 +148,9 @@ std::expected<void, std::string> settle(Arguments& arguments, double deadline_s)
         "--init, --level and --second-opinion require a built-in model; a custom model defines its own "
         "initial state");
   }
+  if (!arguments.second_opinion.empty() && !arguments.key_field.empty() && arguments.key_field != "key")
+    return std::unexpected("--second-opinion reads keys only from the field \"key\"");
+  if (arguments.key_field.starts_with(':')) arguments.key_field.erase(0, 1);
   if (!arguments.second_opinion.empty() && arguments.file == "-") {
     return std::unexpected("--second-opinion needs a file: standard input can be read only once");
   }
@@ -139,6 +177,8 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   bool is_whole = false;
   bool searches_only = false;
   bool has_no_core = false;
+  bool allows_vacuous = false;
+  bool allows_ignored = false;
   Words words;
   options.jobs = std::max(1U, std::thread::hardware_concurrency());
   CLI::App app(
@@ -172,13 +212,20 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   app.add_option("--tuples", words.tuples,
                  "whether values are [key value] tuples of independent objects (default: guess)")
       ->type_name("guess|yes|no");
-  app.add_option("--order", words.order, "order events by line (default) or by their :time field")
+  app.add_option("--order", words.order,
+                 "order events by line or by their :time field (default: by line, and a pass is unknown if "
+                 "the two disagree)")
       ->type_name("lines|time");
+  app.add_option("--key-field", arguments.key_field,
+                 "field that names the object of an operation (default: key, and a pass is unknown if "
+                 "another seems to)")
+      ->type_name("NAME");
   app.add_option("--level", words.level,
                  "isolation level to check, from read-uncommitted to strict-serializable (default)")
       ->type_name("L");
   app.add_option("--total", options.total,
                  "expected sum of all balances in the bank model (default: the sum in the first read)")
+      ->transform(decimal_integer())
       ->type_name("N");
   app.add_option("--deadline", deadline_s, "time limit for the whole run, in seconds")
       ->type_name("S")
@@ -186,6 +233,7 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   app.add_option("--memory", arguments.memory_bytes,
                  "memory limit, such as 64MB (default: half of the RAM or cgroup limit, at most 4GB)")
       ->transform(CLI::AsSizeValue(false).description(""))
+      ->transform(decimal_integer())
       ->type_name("M");
   auto* json = app.add_flag("--json", is_json,
                             "print the result as JSON, with the linearization or the counterexample");
@@ -193,8 +241,13 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   app.add_option("--html", arguments.page, "write the history and the verdict as a self-contained HTML page")
       ->type_name("PAGE");
   app.add_option("--junit", arguments.junit, "write the result as a JUnit XML report")->type_name("FILE");
-  app.add_flag("--require-evidence", options.requires_evidence,
-               "report a vacuous pass, such as one without a successful read, as unknown");
+  auto* strict = app.add_flag("--require-evidence", options.demands.every_kind,
+                              "also report a pass as unknown if one kind of operation never succeeded");
+  app.add_flag("--allow-vacuous", allows_vacuous,
+               "pass a history in which nothing succeeded or no read returned data, as Knossos does")
+      ->excludes(strict);
+  app.add_flag("--allow-ignored", allows_ignored,
+               "pass a history with ignored lines that look like operations");
   app.add_flag("--follow", arguments.follows,
                "check a file while it grows; send SIGINT to get the final verdict");
   app.add_option("--second-opinion", arguments.second_opinion, "also run Knossos and compare the verdicts")
@@ -202,6 +255,7 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
       ->type_name("knossos");
   app.add_option("--jobs", options.jobs,
                  "threads that check keys in parallel and share the memory limit (default: one per CPU)")
+      ->transform(decimal_integer())
       ->check(CLI::Range(1, 1024).description(""))
       ->type_name("J");
   app.add_flag("--whole", is_whole, "check all keys of the kv model as one object");
@@ -213,13 +267,17 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   } catch (const CLI::RequiredError& error) {
     // The parser looks for what is missing before it looks at what it does not know.
     const auto unknown = app.remaining(true);
-    app.exit(unknown.empty() ? static_cast<const CLI::ParseError&>(error) : CLI::ExtrasError(unknown));
-    return std::unexpected(kExitUsage);
+    return std::unexpected(exit_code_of(
+        app, unknown.empty() ? static_cast<const CLI::ParseError&>(error) : CLI::ExtrasError(unknown)));
   } catch (const CLI::ParseError& error) {
-    return std::unexpected(app.exit(error) == 0 ? 0 : kExitUsage);
+    return std::unexpected(exit_code_of(app, error));
   }
   if (is_json) arguments.output = Output::Json;
   if (is_edn) arguments.output = Output::Edn;
+  options.demands.evidence = !allows_vacuous;
+  options.demands.all_operations = !allows_ignored;
+  options.demands.agreeing_times = words.order.empty();
+  options.demands.known_keys = true;
   options.partition = !is_whole;
   options.use_decisions = !searches_only;
   options.explain = !has_no_core;
@@ -227,7 +285,7 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   auto settled = settle_words(words, arguments);
   if (settled) settled = settle(arguments, deadline_s);
   if (!settled) {
-    fmt::print(stderr, "pawl-check: {}\n", settled.error());
+    complain(fmt::format("pawl-check: {}", settled.error()));
     return std::unexpected(kExitUsage);
   }
   return arguments;

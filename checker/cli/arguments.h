@@ -34,7 +34,8 @@ struct Arguments {
   Order order = Order::Lines;
   bool follows = false;
   bool is_quiet = false;
-  std::string junit = {};  ///< where to write the JUnit report; empty: nowhere
+  std::string junit = {};      ///< where to write the JUnit report; empty: nowhere
+  std::string key_field = {};  ///< as EventReader takes it
 };
 
 /// The arguments, or the exit code if there is nothing left to do; what was wrong is said on standard error.

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "checker/evidence.h"
+#include "checker/history/controls.h"
 
 namespace pawl::checker {
 namespace {
@@ -65,12 +66,9 @@ std::string as_text(const Brief& brief) {
 }  // namespace
 
 std::string report_brief(const Brief& brief, Output output) {
-  switch (output) {
-    case Output::Edn: return as_edn(brief);
-    case Output::Json: return as_json(brief);
-    case Output::Text: break;
-  }
-  return as_text(brief);
+  return escape_controls_in_lines(output == Output::Json  ? as_json(brief)
+                                  : output == Output::Edn ? as_edn(brief)
+                                                          : as_text(brief));
 }
 
 }  // namespace pawl::checker

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
@@ -11,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "checker/cli/complain.h"
 #include "checker/own/table.h"
 
 namespace pawl::checker {
@@ -22,9 +24,13 @@ constexpr std::chrono::milliseconds kPatience = std::chrono::seconds(20);
 
 std::expected<OwnModel, int> read_file(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-  if (!file) {
-    fmt::print(stderr, "pawl-check: cannot read the model {}\n", path);
+  // read_table() refuses what is longer.
+  std::string text;
+  std::array<char, 1U << 16U> piece{};
+  while (text.size() <= kTableBytesMax && file.read(piece.data(), piece.size()).gcount() > 0)
+    text.append(piece.data(), static_cast<std::size_t>(file.gcount()));
+  if (!file.is_open() || file.bad()) {
+    complain(fmt::format("pawl-check: cannot read the model {}", path));
     return std::unexpected(kExitDamaged);
   }
   auto model = read_table(text, std::filesystem::path(path).stem());
@@ -32,7 +38,7 @@ std::expected<OwnModel, int> read_file(const std::string& path) {
   const Damage& damage = model.error();
   const std::string place =
       damage.place.line == 0 ? "" : fmt::format(":{}:{}", damage.place.line, damage.place.column);
-  fmt::print(stderr, "{}{}: {}\n", path, place, damage.what);
+  complain(fmt::format("{}{}: {}", path, place, damage.what));
   return std::unexpected(kExitDamaged);
 }
 
@@ -48,7 +54,7 @@ std::expected<BroughtModel, int> BroughtModel::read(const Arguments& arguments) 
     const auto half = std::chrono::ceil<std::chrono::milliseconds>(*arguments.options.deadline / 2);
     auto program = ModelProgram::start(arguments.model_command, std::min(kPatience, half));
     if (!program) {
-      fmt::print(stderr, "pawl-check: {}\n", program.error());
+      complain(fmt::format("pawl-check: {}", program.error()));
       return std::unexpected(kExitDamaged);
     }
     brought.program_ = std::move(*program);

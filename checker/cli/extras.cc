@@ -11,6 +11,7 @@
 #include <string>
 #include <system_error>
 
+#include "checker/cli/complain.h"
 #include "checker/knossos/second_opinion.h"
 #include "checker/page/page_of.h"
 
@@ -59,7 +60,7 @@ bool write_page(const Arguments& arguments, const History& history, const Result
                         (part == arguments.page || std::rename(part.c_str(), arguments.page.c_str()) == 0);
   limits.hold();
   if (is_there) return true;
-  fmt::print(stderr, "pawl-check: cannot write {}: {}\n", arguments.page, std::strerror(errno));
+  complain(fmt::format("pawl-check: cannot write {}: {}", arguments.page, std::strerror(errno)));
   if (file && part != arguments.page) std::remove(part.c_str());
   return false;
 }
@@ -84,7 +85,7 @@ bool agrees_with_second_opinion(const Arguments& arguments, const History& histo
                    .deadline = std::chrono::ceil<std::chrono::milliseconds>(limits.time_left())});
   limits.hold();
   if (!opinion) {
-    fmt::print(stderr, "second opinion: none: {}\n", opinion.error());
+    complain(fmt::format("second opinion: none: {}", opinion.error()));
     return true;
   }
   if (opinion->verdict == Verdict::Unknown) {
@@ -92,8 +93,8 @@ bool agrees_with_second_opinion(const Arguments& arguments, const History& histo
     return true;
   }
   const bool agrees = result.verdict == Verdict::Unknown || opinion->verdict == result.verdict;
-  fmt::print(stderr, "second opinion: {}Knossos says {}: {}\n",
-             agrees ? "" : "DIFFERS: ", verdict_text(opinion->verdict), opinion->text);
+  complain(fmt::format("second opinion: {}Knossos says {}: {}",
+                       agrees ? "" : "DIFFERS: ", verdict_text(opinion->verdict), opinion->text));
   return agrees;
 }
 

@@ -9,7 +9,8 @@
 #include <fstream>
 #include <system_error>
 
-#include "checker/history/byte_source.h"
+#include "checker/cli/complain.h"
+#include "checker/history/controls.h"
 
 namespace pawl::checker {
 namespace {
@@ -21,7 +22,7 @@ void append_xml(std::string& out, std::string_view utf8) {
       case '<': out += "&lt;"; break;
       case '>': out += "&gt;"; break;
       case '"': out += "&quot;"; break;
-      default: out += static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t' ? '?' : c;
+      default: out += c;
     }
     // XML forbids U+FFFE and U+FFFF; they become U+FFFD.
     if (out.ends_with("\xef\xbf\xbe") || out.ends_with("\xef\xbf\xbf")) out.back() = '\xbd';
@@ -30,13 +31,8 @@ void append_xml(std::string& out, std::string_view utf8) {
 
 std::string xml_escaped(std::string_view text) {
   std::string out;
-  for (;;) {
-    const std::size_t valid = utf8_prefix_size(text);
-    append_xml(out, text.substr(0, valid));
-    if (valid == text.size()) return out;
-    out += '?';
-    text.remove_prefix(valid + 1);
-  }
+  append_xml(out, escape_controls_in_lines(text));
+  return out;
 }
 
 std::string junit_body(JunitOutcome outcome, std::string_view report) {
@@ -80,7 +76,7 @@ bool write_junit(const Arguments& arguments, JunitOutcome outcome, std::string_v
   file << xml;
   file.close();
   if (file) return true;
-  fmt::print(stderr, "pawl-check: cannot write {}: {}\n", arguments.junit, std::strerror(errno));
+  complain(fmt::format("pawl-check: cannot write {}: {}", arguments.junit, std::strerror(errno)));
   return false;
 }
 

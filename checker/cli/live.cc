@@ -72,6 +72,8 @@ std::expected<LiveResult, Damage> judge_live(EventReader& reader, std::int64_t i
   if (status == Status::Following) status = follower.finish();
   result.event_count = follower.event_count();
   result.never_succeeded = counts.never_succeeded(names);
+  result.unanswered_reads = counts.unanswered_reads();
+  result.has_keys = lifts;
   result.account = reader.account();
   if (status == Status::NeedsWhole) {
     result.reason = follower.why_whole();

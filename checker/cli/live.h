@@ -20,9 +20,11 @@ struct LiveResult {
   std::string key;                  ///< of the violated sequence, as it stands in the file
   std::vector<std::uint64_t> core;  ///< numbers of invocations among the events of clients
   std::uint64_t event_count = 0;
-  Account account = {};              ///< what was met beside the operations of clients
-  bool has_success = false;          ///< some operation completed with :ok
-  std::string never_succeeded = {};  ///< describes the kinds of operation that never did
+  Account account = {};               ///< what was met beside the operations of clients
+  bool has_keys = false;              ///< in tuples
+  std::string unanswered_reads = {};  ///< as SuccessCounts gives it
+  bool has_success = false;           ///< some operation completed with :ok
+  std::string never_succeeded = {};   ///< describes the kinds of operation that never did
 };
 
 /// Called when a growing file has nothing new. False: judge what there is.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/evidence.h"
 #include "checker/judge_transactions.h"
 #include "checker/transactions/log_builder.h"
 
@@ -56,7 +57,10 @@ std::expected<std::optional<Result>, Damage> judge_long_transactions(
       judge_transactions(log, plan_levels(log, asked, options, Budget(end, options.memory_bytes_max)));
   if (report.of(asked) == Standing::Open) return std::nullopt;
   if (report.of(asked) == Standing::Holds && !has_evidence) return std::nullopt;  // check() explains that
-  return result_of(log, std::move(report), options);
+  Result result = result_of(log, std::move(report), options);
+  if (result.verdict == Verdict::Linearizable)
+    apply_lack(lack_of({.account = reader.account()}, options), result);
+  return result;
 }
 
 }  // namespace pawl::checker

@@ -18,6 +18,7 @@
 #include "checker/cli/arguments.h"
 #include "checker/cli/brief.h"
 #include "checker/cli/brought_model.h"
+#include "checker/cli/complain.h"
 #include "checker/cli/extras.h"
 #include "checker/cli/junit.h"
 #include "checker/cli/limits.h"
@@ -59,7 +60,7 @@ volatile std::sig_atomic_t was_interrupted = 0;
 }
 
 void report_error(const Arguments& arguments, const std::string& message) {
-  fmt::print(stderr, "{}\n", message);
+  complain(message);
   write_junit(arguments, JunitOutcome::Error, message);
 }
 
@@ -174,7 +175,7 @@ int judge_whole(EventReader& reader, const Arguments& arguments, const BroughtMo
   if (!history) return damaged(arguments, history.error());
   if (arguments.order == Order::Time) {
     if (auto ordered = order_by_time(*history); !ordered) return damaged(arguments, ordered.error());
-    history->account.backward = {};
+    history->account.backward = history->account.misordered = {};
   }
   prepare_unknown(limits, arguments, "checking");
   CheckOptions options = bounded_options(arguments, limits);
@@ -208,21 +209,26 @@ Brief brief_of(const LiveResult& live, const CheckOptions& options) {
               .key = live.key,
               .reason = live.reason,
               .note = fmt::format("{}", fmt::join(notes_of(live.account), "\n"))};
-  if (!is_good || (live.has_success && live.never_succeeded.empty())) return brief;
-  (options.requires_evidence ? brief.reason : brief.vacuous) =
-      live.has_success ? live.never_succeeded : "no operation succeeded";
-  if (options.requires_evidence) {
-    brief.verdict = Verdict::Unknown;
-    brief.budget = "evidence";
-  }
+  if (!is_good) return brief;
+  Lack lack = lack_of({.account = live.account,
+                       .has_keys = live.has_keys,
+                       .missing = live.has_success ? "" : "no operation succeeded",
+                       .unanswered_reads = live.unanswered_reads,
+                       .never_succeeded = live.never_succeeded},
+                      options);
+  brief.vacuous = std::move(lack.vacuous);
+  if (lack.unknown.empty()) return brief;
+  brief.verdict = Verdict::Unknown;
+  brief.reason = std::move(lack.unknown);
+  brief.budget = "evidence";
   return brief;
 }
 
 // The operations of a live core, drawn: another pass over the file.
-std::string draw_core(const LiveResult& live, const std::string& file) {
-  auto again = ByteSource::open(file, ByteSource::Growth::Fixed);
+std::string draw_core(const LiveResult& live, const Arguments& arguments) {
+  auto again = ByteSource::open(arguments.file, ByteSource::Growth::Fixed);
   if (!again) return {};
-  EventReader second_pass(std::move(*again));
+  EventReader second_pass(std::move(*again), arguments.key_field);
   const auto core = collect_core(second_pass, live.core);
   if (!core) return {};
   std::vector<std::uint32_t> all(core->operations.size());
@@ -245,7 +251,7 @@ std::optional<int> judge_while_reading(EventReader& reader, const Arguments& arg
   prepare_cut(limits, arguments, brief);
   std::string text = report_brief(brief, arguments.output);
   if (!live->core.empty() && arguments.output == Output::Text && arguments.file != "-") {
-    text += draw_core(*live, arguments.file);
+    text += draw_core(*live, arguments);
   }
   print(text, limits);
   if (!write_junit(arguments, junit_outcome(brief), report_brief(brief, Output::Text))) return kExitUsage;
@@ -270,7 +276,7 @@ std::optional<int> judge_log(EventReader& reader, const Arguments& arguments, Li
 int follow_whole(const Arguments& arguments, const BroughtModel& own, Limits& limits) {
   auto source = open(arguments, ByteSource::Growth::Growing);
   if (!source) return source.error();
-  EventReader reader(std::move(*source));
+  EventReader reader(std::move(*source), arguments.key_field);
   HistoryBuilder builder;
   RawEvent raw;
   bool has_news = false;
@@ -331,7 +337,7 @@ int run(const Arguments& arguments) {
       !own->is_there() && (arguments.options.model.empty() || is_of_transactions(arguments.options.model));
   const bool is_held_in_part = wants_little && !arguments.follows && is_long(*source);
   const bool is_live = may_be_sequencer && (arguments.follows || is_held_in_part);
-  std::optional<EventReader> reader(std::move(*source));
+  std::optional<EventReader> reader(std::in_place, std::move(*source), arguments.key_field);
   if (is_live) {
     if (const auto code = judge_while_reading(*reader, arguments, limits, progress)) return *code;
     auto again = std::move(*reader).rewound();

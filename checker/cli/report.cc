@@ -9,6 +9,7 @@
 
 #include "checker/cli/levels.h"
 #include "checker/cli/tallies.h"
+#include "checker/history/controls.h"
 #include "checker/notes.h"
 #include "checker/search/judge.h"
 
@@ -254,12 +255,9 @@ std::string report_edn(const Report& report) {
 }  // namespace
 
 std::string report(const Report& report, Output output) {
-  switch (output) {
-    case Output::Json: return report_json(report);
-    case Output::Edn: return report_edn(report);
-    case Output::Text: break;
-  }
-  return report_text(report);
+  return escape_controls_in_lines(output == Output::Json  ? report_json(report)
+                                  : output == Output::Edn ? report_edn(report)
+                                                          : report_text(report));
 }
 
 std::string diagram(const History& history, const std::vector<std::uint32_t>& operations) {
@@ -270,7 +268,7 @@ std::string diagram(const History& history, const std::vector<std::uint32_t>& op
     const Operation& operation = history.operations[index];
     columns.push_back(operation.call);
     if (operation.ret != kNever) columns.push_back(operation.ret);
-    labels.push_back(describe(history, operation));
+    labels.push_back(escape_controls(describe(history, operation)));
     label_width = std::max(label_width, labels.back().size());
   }
   std::ranges::sort(columns);

@@ -23,6 +23,12 @@ struct Account {
   Lines untimed = {};                 ///< clients' events without an integer :time
   Lines backward = {};                ///< clients' events with an earlier :time than a line before
   std::uint64_t backward_ns_max = 0;  ///< how much earlier, at most
+  /// Those of them whose :time puts an invocation and a completion in the other order.
+  Lines misordered = {};
+  /// Among the bystanders' events and the lines of a log: those that look like an operation of a client.
+  Lines unread = {};
+  /// A field that seems to name objects, in a history without keys; empty if there is none.
+  std::string unknown_key_field = {};
 
   bool operator==(const Account&) const = default;
 };

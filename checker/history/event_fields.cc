@@ -20,7 +20,6 @@ constexpr NamedField kNamedFields[] = {
     {"process", Field::Process},
     {"f", Field::Function},
     {"value", Field::Value},
-    {"key", Field::Key},
     {"idem", Field::Idem},
     {"error", Field::Error},
     {"time", Field::Time},
@@ -33,13 +32,6 @@ constexpr NamedField kNamedFields[] = {
     {"final?", Field::Final},
 };
 
-Field field_of(std::string_view name) {
-  for (const NamedField& named : kNamedFields) {
-    if (named.name == name) return named.field;
-  }
-  return Field::Other;
-}
-
 struct NamedType {
   std::string_view name;
   EventType type;
@@ -51,6 +43,21 @@ constexpr NamedType kNamedTypes[] = {{"invoke", EventType::Invoke},
                                      {"info", EventType::Info}};
 
 }  // namespace
+
+Field EventReader::field_named(std::string_view name) {
+  if (name == (key_field_.empty() ? std::string_view("key") : key_field_)) return Field::Key;
+  for (const NamedField& named : kNamedFields) {
+    if (named.name == name) return named.field;
+  }
+  return key_field_.empty() ? key_guess_.field_of(name) : Field::Other;
+}
+
+Scan EventReader::possible_key(Field field) {
+  const char* const begin = lexer_.at();
+  const Scan scan = lexer_.pass_form();
+  if (scan == Scan::Ok) key_guess_.note(field, {begin, lexer_.at()});
+  return scan;
+}
 
 Scan EventReader::map(RawEvent& event, Names& names) {
   while (lexer_.peek() == '#') {  // a tag such as #jepsen.history.Op
@@ -90,7 +97,7 @@ Scan EventReader::name(Field last, Field& next) {
   } else {
     std::string_view name;
     if (Scan scan = lexer_.word(name); scan != Scan::Ok) return scan;
-    next = field_of(name);
+    next = field_named(name);
     const char after = lexer_.peek();
     const bool is_apart = after == ' ' || (after == ':' && lexer_.syntax == Syntax::Json);
     is_plain = is_plain && is_apart;
@@ -125,6 +132,8 @@ Scan EventReader::field(Field field, RawEvent& event, Names& names) {
     case Field::Token: return witness(event.token, event.has_token);
     case Field::Revision: return witness(event.revision, event.has_revision);
     case Field::Incarnation: return witness(event.incarnation, event.has_incarnation);
+    case Field::LikelyKey:
+    case Field::PossibleKey: return possible_key(field);
     default: return lexer_.pass_form();
   }
 }

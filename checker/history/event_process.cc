@@ -111,6 +111,10 @@ Scan EventReader::incomplete(const RawEvent& event) {
   return lexer_.bad("this event has no f field: expected a function name such as :read");
 }
 
+void EventReader::note_unread(const RawEvent& event) {
+  if (account_.unread.count++ == 0) account_.unread.first_line = event.place.line;
+}
+
 // Of an event that has no time, or an earlier one than some line before.
 void EventReader::note_time(const RawEvent& event) {
   const auto count = [&](Account::Lines& lines) {
@@ -118,6 +122,13 @@ void EventReader::note_time(const RawEvent& event) {
   };
   if (!event.has_time) return count(account_.untimed);
   count(account_.backward);
+  const auto is_before = [&](EventType type) {
+    return event.time_ns < latest_ns_by_type_[static_cast<std::size_t>(type)];
+  };
+  // An :info ends nothing.
+  if (event.type == EventType::Invoke ? is_before(EventType::Ok) || is_before(EventType::Fail)
+                                      : event.type != EventType::Info && is_before(EventType::Invoke))
+    count(account_.misordered);
   // Unsigned, since the two may be farther apart than a signed number goes.
   const std::uint64_t back =
       static_cast<std::uint64_t>(latest_ns_) - static_cast<std::uint64_t>(event.time_ns);
@@ -131,6 +142,8 @@ Scan EventReader::complete_other(RawEvent& event) {
   } else if (event.process < kNamedProcessesEnd && is_bystander(event)) {
     event.is_client = false;
     ++account_.bystander_count;
+    // A nemesis under another name has functions of its own, or Jepsen's :crash.
+    if (event.f < kKnownNames && event.f != f::Crash) note_unread(event);
   }
   if (event.is_client) {
     if (event.has_time && event.time_ns >= latest_ns_) {
@@ -138,6 +151,8 @@ Scan EventReader::complete_other(RawEvent& event) {
     } else {
       note_time(event);
     }
+    std::int64_t& latest_ns = latest_ns_by_type_[static_cast<std::size_t>(event.type)];
+    if (event.has_time) latest_ns = std::max(latest_ns, event.time_ns);
   }
   // What a client is told to do and what it is answered must be understood; nothing else must.
   const bool is_judged = event.is_client && (event.type == EventType::Invoke || event.type == EventType::Ok);

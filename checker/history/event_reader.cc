@@ -37,11 +37,14 @@ const char* known_as(std::string_view beginning) {
 
 }  // namespace
 
-EventReader::EventReader(ByteSource source) : source_(std::move(source)) { p_ = source_.begin(); }
+EventReader::EventReader(ByteSource source, std::string key_field)
+    : source_(std::move(source)), key_field_(std::move(key_field)) {
+  p_ = source_.begin();
+}
 
 std::optional<EventReader> EventReader::rewound() && {
   if (!source_.rewind()) return std::nullopt;
-  return EventReader(std::move(source_));
+  return EventReader(std::move(source_), std::move(key_field_));
 }
 
 std::uint64_t EventReader::bytes_read() const {
@@ -220,7 +223,13 @@ EventReader::Step EventReader::enclosed(RawEvent& event, Names& names) {
     if (Scan scan = tuple(event, names, closer); scan != Scan::Ok) return fail(scan);
     lexer_.step();
   } else {
-    if (Scan scan = map(event, names); scan != Scan::Ok) return fail(scan);
+    const Scan scan = map(event, names);
+    if (key_guess_.has_candidates()) {
+      key_guess_.end_event(scan == Scan::Ok && event.is_client && event.type == EventType::Invoke &&
+                           event.key_run.count == 0 && event.f != f::Txn);
+      account_.unknown_key_field = key_guess_.found();
+    }
+    if (scan != Scan::Ok) return fail(scan);
   }
   return Step::Event;
 }

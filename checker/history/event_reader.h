@@ -15,6 +15,7 @@
 #include "checker/history/account.h"
 #include "checker/history/byte_source.h"
 #include "checker/history/history.h"
+#include "checker/history/key_guess.h"
 #include "checker/history/layout.h"
 #include "checker/history/lexer.h"
 #include "checker/history/raw_event.h"
@@ -31,7 +32,9 @@ enum class Next : std::uint8_t {
 
 class EventReader {
  public:
-  explicit EventReader(ByteSource source);
+  /// `key_field` is the name of the field that holds the keys. Empty: it is "key", and the reader looks out
+  /// for others.
+  explicit EventReader(ByteSource source, std::string key_field = {});
 
   /// The next event, borrowed until the following call. Functions get their number from `names`.
   Next next(RawEvent& event, Names& names);
@@ -72,6 +75,8 @@ class EventReader {
   Step bare(RawEvent& event, Names& names);
   Step log_line(RawEvent& event, Names& names);
   Scan map(RawEvent& event, Names& names);
+  Field field_named(std::string_view name);
+  Scan possible_key(Field field);
   Scan name(Field last, Field& next);
   Scan field(Field field, RawEvent& event, Names& names);
   Scan logged_error(RawEvent& event);
@@ -91,12 +96,13 @@ class EventReader {
     const bool is_plain = fields_ == kHasAll && event.is_client && event.process >= kNamedProcessesEnd &&
                           event.has_time && event.time_ns >= latest_ns_ && complaint_.what.empty();
     if (!is_plain) return complete_other(event);
-    latest_ns_ = event.time_ns;
+    latest_ns_ = latest_ns_by_type_[static_cast<std::size_t>(event.type)] = event.time_ns;
     return Scan::Ok;
   }
   Scan complete_other(RawEvent& event);
   Scan incomplete(const RawEvent& event);
   bool is_transaction(RawEvent& event);
+  void note_unread(const RawEvent& event);
   void note_time(const RawEvent& event);
   bool is_bystander(const RawEvent& event);
   bool is_tuple_end(char closer) const;
@@ -125,6 +131,9 @@ class EventReader {
   std::array<KnownFunction, kKnownFunctionCount> known_functions_{};
   std::vector<bool> has_invoked_;                                      ///< by process, of those with a name
   std::int64_t latest_ns_ = std::numeric_limits<std::int64_t>::min();  ///< of all clients' events
+  std::array<std::int64_t, 4> latest_ns_by_type_{latest_ns_, latest_ns_, latest_ns_, latest_ns_};
+  std::string key_field_;
+  KeyGuess key_guess_;
   Account account_;
   Damage damage_;
 };

@@ -61,6 +61,9 @@ enum class Field : std::uint8_t {
   Incarnation,
   Rebalances,
   Final,
+  /// Names that are not read, but under which a history may have its keys. See KeyGuess.
+  LikelyKey,
+  PossibleKey,
   Other,
   End,
 };

@@ -67,6 +67,34 @@ bool starts_operation(std::string_view line) {
   return std::ranges::any_of(kTypes, [&](std::string_view type) { return type.substr(1) == second; });
 }
 
+// Takes the next run of characters that are no blanks and no punctuation of EDN or JSON.
+std::string_view take_token(std::string_view& text) {
+  constexpr std::string_view kBetween = " \t\r,\"[]{}()";
+  text.remove_prefix(std::min(text.find_first_not_of(kBetween), text.size()));
+  const std::string_view token = text.substr(0, text.find_first_of(kBetween));
+  text.remove_prefix(token.size());
+  return token;
+}
+
+// Whether a line without an operation seems to have one in a form that is not read: a tuple behind an unknown
+// prefix, or a map. The analysis at the end of Jepsen's log quotes operations, but is indented.
+bool resembles_operation(std::string_view line) {
+  if (line.starts_with(' ') || line.contains("nemesis")) return false;
+  const auto is_call = [](std::string_view word) { return word == "invoke" || word == "ok"; };
+  const bool has_process = line.contains("process");
+  std::string_view before;
+  for (std::string_view token = take_token(line); !token.empty(); token = take_token(line)) {
+    if (token == ":") continue;
+    const bool is_keyword = token.starts_with(':');
+    if (before == ":type" || before == "type")
+      return has_process && is_call(token.substr(is_keyword ? 1 : 0));
+    if (is_keyword && is_call(token.substr(1)) && !before.empty() && !before.starts_with(':'))
+      return take_token(line).starts_with(':');
+    before = token;
+  }
+  return false;
+}
+
 // Whether taking this text as an error message would hide an operation.
 bool hides_operation(std::string_view text) {
   while (!is_operation(text, false)) {
@@ -116,6 +144,8 @@ EventReader::Step EventReader::log_line(RawEvent& event, Names& names) {
   const std::size_t found = operation_at(line);
   if (found == line.size()) {
     ++account_.log_line_count;
+    // The blanks at its start have been passed.
+    if (event.place.column == 1 && resembles_operation(line)) note_unread(event);
     return Step::Skipped;
   }
   begin.at += found;

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "checker/history/controls.h"
+
 namespace pawl::checker {
 
 namespace {
@@ -31,7 +33,7 @@ Symbol Names::intern(std::string_view name) {
   if (auto found = numbers_.find(name); found != numbers_.end()) return found->second;
   const auto next = static_cast<Symbol>(kKnownNames + texts_.size());
   if (is_full()) return static_cast<Symbol>(next - 1);
-  texts_.emplace_back(name);
+  texts_.push_back(escape_controls(name));
   numbers_.emplace(name, next);
   return next;
 }
@@ -44,7 +46,7 @@ std::int64_t Names::intern_process(std::string_view name) {
   if (auto found = process_numbers_.find(name); found != process_numbers_.end()) return found->second;
   const std::int64_t number = kNamedProcessesBegin + static_cast<std::int64_t>(process_texts_.size());
   if (number >= kNamedProcessesEnd) return kNamedProcessesEnd;
-  process_texts_.emplace_back(name);
+  process_texts_.push_back(escape_controls(name));
   process_numbers_.emplace(name, number);
   return number;
 }

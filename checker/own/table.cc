@@ -155,6 +155,10 @@ std::expected<Row, std::string> row_of(const Value& step) {
                   unbound));
 }
 
+// Each question looks at every step.
+constexpr std::size_t kTableStepsMax = 20'000;
+constexpr const char* kUseAProgram = "write a larger model as a program, for --model-command";
+
 // A state that no step leads to is a word written in two ways.
 std::expected<void, std::string> can_be_reached(const std::vector<Row>& rows, const Value& start) {
   for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -192,6 +196,8 @@ std::expected<OwnModel, std::string> model_of(const Value& table, std::string na
       model.initial = value;
       has_start = true;
     } else if (field == "steps" && value.list()) {
+      if (value.list()->size() > kTableStepsMax)
+        return Refused(fmt::format("a table may have {} steps: {}", kTableStepsMax, kUseAProgram));
       for (const Value& step : *value.list()) {
         auto row = row_of(step);
         if (!row) return Refused(fmt::format("step {} {}", rows->size() + 1, row.error()));
@@ -225,6 +231,10 @@ std::expected<OwnModel, std::string> model_of(const Value& table, std::string na
 }  // namespace
 
 std::expected<OwnModel, Damage> read_table(std::string_view text, std::string name) {
+  if (text.size() > kTableBytesMax)
+    return std::unexpected(
+        Damage{.place = {},
+               .what = fmt::format("a table may have {} MiB: {}", kTableBytesMax >> 20U, kUseAProgram)});
   const auto table = read_json_or_edn(text);
   if (!table) return std::unexpected(table.error());
   auto model = model_of(*table, std::move(name));

@@ -19,6 +19,8 @@
 
 namespace pawl::checker {
 
+inline constexpr std::size_t kTableBytesMax = std::size_t{4} << 20;
+
 /// The table in `text`. An error says what is wrong and what would be right. `name` is the model's if the
 /// table does not have one.
 std::expected<OwnModel, Damage> read_table(std::string_view text, std::string name);

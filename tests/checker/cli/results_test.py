@@ -97,18 +97,20 @@ class Results(unittest.TestCase):
             events = [{"process": 0, "type": kind, "f": f, "Value": 1} for kind in ("invoke", "ok")]
             self.assertIn('"value"', self.check(65, json.dumps(events)))
 
-    def test_a_pass_without_evidence_is_marked(self):
+    def test_a_history_without_evidence_is_unknown(self):
         for text, *flags in (
             (WRITE,),
+            (WRITE + op("cas", "[1 2]", "[1 2]") + op("read", "nil", "nil", kind="fail"),),
             (op("write", 1, 1, kind="fail"),),
             (op("write", "nil", "nil") + op("read", "nil", "nil"),),
             (WRITE + op("read", "nil", "nil", kind="info"),),
             (WRITE + op("read", "nil", "nil"), "--nil-read", "any"),
             (op("txn", "[[:w 1 1] [:r 2 nil]]", "nil"),),
         ):
-            self.assertIn("warning: vacuous pass", self.check(0, text, *flags))
-            self.assertTrue(json.loads(self.check(0, text, "--json", *flags))["vacuous"])
-            self.assertIn("{:valid? :unknown", self.check(2, text, "--edn", "--require-evidence", *flags))
+            self.assertIn("--allow-vacuous", self.check(2, text, *flags))
+            self.assertIn("{:valid? :unknown", self.check(2, text, "--edn", *flags))
+            self.assertIn("warning: vacuous pass", self.check(0, text, "--allow-vacuous", *flags))
+            self.assertTrue(json.loads(self.check(0, text, "--json", "--allow-vacuous", *flags))["vacuous"])
         self.check(2, op("txn", "[[:w 1 1]]", "nil", kind="info"), "--model", "rw-register")
         self.assertNotIn("vacuous", self.check(0, GOOD, "--require-evidence"))
 
@@ -121,7 +123,95 @@ class Results(unittest.TestCase):
         text = op("add", 1, 1, kind="fail") + op("read", "nil", 0)
         self.assertIn("no add succeeded", self.check(0, text, "--model", "counter-bounds"))
         text = event_maps("next", "", ":value 1") + event_maps("read", "", "").replace(":ok", ":fail")
-        self.assertIn("no read succeeded", self.check_streamed(2, text, "--require-evidence"))
+        self.assertIn("no read succeeded", self.check_streamed(2, text))
+
+    def test_a_pass_needs_the_whole_history_in_the_right_order(self):
+        def timed(f, value, begin, end, process=0, kind="ok", more=""):
+            return "".join(f"{{:process {process} :type :{it} :f :{f} :value {value} :time {at} {more}}}\n"
+                           for it, at in (("invoke", begin), (kind, end)))
+
+        def keyed(field, first, second, f="write", then="read"):
+            return timed(f, 1, 1, 2, more=f":{field} {first}") + timed(then, 1, 3, 4, more=f":{field} {second}")
+
+        def logged(*lines):
+            return "".join(f"INFO jepsen.util - {line}\n" for line in GOOD.splitlines()) + "\n".join(lines) + "\n"
+        write, read = timed("write", 1, 1, 2), timed("read", 1, 3, 4)
+        late_write = timed("write", 1, 50, 60) + timed("read", 1, 10, 20, 1)
+        steps = "[[:w 1 1] [:r 1 1]]"
+        late_transaction = timed("txn", steps, 50, 60) + timed("txn", "[[:r 1 1]]", 10, 20, 1)
+        late_number = timed("next", 1, 50, 60) + timed("next", 2, 10, 20, 1)
+        stray = '{:process "c1" :type :info :f :write :value 2}\n'
+        # The history, what the report names, and the exit codes with further options.
+        for text, named, remedies in (
+            (late_write, "line 3: use --order time", {"--order time": 1, "--order lines": 0}),
+            (timed("write", 1, 1, 9) + timed("read", 1, 5, 10, 1), "--order time", {"--order time": 0}),
+            (late_transaction, "--order time", {"--order time": 1, "--level serializable": 0}),
+            (late_number, "--order time", {"--order time": 1}),
+            (write + stray + read, "line 3: .*--allow-ignored", {"--allow-ignored": 0}),
+            (logged("WARN [c2] 2 :invoke :read nil"), "line 5: .*--allow-ignored", {"--allow-ignored": 0}),
+            (logged("INFO jepsen.util - {:process 2, :type :ok, :f :read}"), "--allow-ignored", {}),
+            (logged('INFO {"type": "invoke", "process": 2, "f": "read"}'), "--allow-ignored", {}),
+            *((keyed(field, 1, 2), f"--key-field {field}", {f"--key-field {field}": 1, "--key-field key": 0})
+              for field in ("k", "Key", "register", "object_id")),
+            (keyed("id", 1, 2) + timed("read", 1, 5, 6, more=":id 2"), "--key-field id", {"--key-field :id": 1}),
+        ):
+            with self.subTest(text):
+                self.assertRegex(self.check(2, text), named)
+                for flags, code in remedies.items():
+                    self.check(code, text, *flags.split())
+        for text in late_transaction, late_number:
+            self.assertIn("--order time", self.check_streamed(2, text))
+        self.assertIn("--key-field k", self.check(1, keyed("k", 1, 2, "next", "next")))
+        self.check_streamed(0, keyed("k", 1, 2, "next", "next"), "--key-field", "k")
+        for text in (
+            write + "{:process :nemesis :type :info :f :write :time 0}\n{:process :chaos :type :info :f :kill}\n" + read,
+            write + timed("read", 1, 5, 0, 1, "info") + timed("read", 1, 6, 7),
+            "{:process 1 :type :invoke :f :read :time 2}\n" + write + read,
+            logged("INFO jepsen.core - Analysis complete", ' {:op {:type :invoke, :process 1}, :status :ok :valid? true}',
+                   "throw+: {:type :timeout, :op {:type :invoke, :process 1}}"),
+            keyed("node", 1, 2), keyed("id", 1, 2), keyed("k", 1, 1), keyed("key 7 :k", 1, 2),
+            op("acquire", "nil", "nil") + op("release", "nil", "nil"), op("generate", "nil", 1),
+        ):
+            with self.subTest(text):
+                self.check(0, text)
+
+    def test_control_characters_are_escaped(self):
+        for control in "\x1b", "\x07", "\x7f", "\x9b":
+            self.history = self.folder / f"a{control}.txt"
+            stale = WRITE + op("read", "nil", f':a{control}', f'"p{control}"')
+            for code, text, *flags in (
+                (1, stale), (1, stale, "--json"), (1, stale, "--edn"), (1, WRITE + op("read", "nil", f'"{control}"')),
+                (65, op(f"f{control}", 1, 1)), (65, f"[0 :t{control} :read]"), (64, GOOD, "--model", control),
+                (64, GOOD, f"--{control}"), (65, GOOD, "--model-file", control), (64, GOOD, "--html", f"no/{control}"),
+            ):
+                with self.subTest(text, flags=flags):
+                    output = self.check(code, text, *flags)
+                    self.assertNotIn(control, output)
+                    self.assertIn(f"\\u{ord(control):04x}", output)
+
+    def test_no_report_replaces_an_input(self):
+        model, link = self.folder / "page.part", self.folder / "link"
+        model.write_text("kept")
+        link.symlink_to(self.history)
+        for flags in (["--junit", link], ["--html", self.history], ["--model-file", model, "--junit", model],
+                      ["--model-command", f"python3 {model}", "--html", model],
+                      ["--model-file", model, "--html", self.folder / "page"]):
+            self.assertIn("is an input file", self.check(64, GOOD, *flags))
+        self.assertIn("same file", self.check(64, GOOD, "--junit", self.junit, "--html", self.junit))
+        with self.history.open() as history:
+            ran = subprocess.run([PAWL_CHECK, "--junit", link, "-"], stdin=history, capture_output=True)
+        self.assertEqual((64, GOOD, "kept"), (ran.returncode, self.history.read_text(), model.read_text()))
+
+    def test_integers_are_decimal(self):
+        balances = op("read", "nil", "{0 4, 1 6}")
+        self.check(0, balances, "--model", "bank", "--total", "010", "--jobs", "09", "--memory", "089MB")
+        self.check(1, balances, "--model", "bank", "--total", "-010")
+
+    def test_a_table_has_limits(self):
+        self.assertIn("4 MiB", self.check(65, GOOD, "--model-file", "/dev/zero"))
+        table = self.folder / "table.json"
+        table.write_text(json.dumps({"start": 0, "steps": [{"f": "read"}] * 20_001}))
+        self.assertIn("20000 steps", self.check(65, GOOD, "--model-file", table))
 
     def test_a_reply_must_repeat_the_steps_of_its_request(self):
         request = "[[:r :a nil] [:w :a 2]]"
@@ -226,7 +316,7 @@ class Results(unittest.TestCase):
         self.history = self.folder / '<a&"\x01\udcff.txt'
         for code, text, tag, words in (
             (0, GOOD, "system-out", "linearizable"),
-            (0, WRITE, "skipped", "vacuous"),
+            (0, GOOD + op("cas", "[1 2]", "nil", kind="fail"), "skipped", "vacuous"),
             (1, WRITE + op("read", "nil", '"]]><é\uffff"'), "failure", "]]><é"),
             (2, op("broadcast", 1, 1), "error", "never read"),
             (65, "{:process", "error", "truncated"),
