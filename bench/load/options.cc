@@ -5,6 +5,7 @@
 #include <map>
 #include <sstream>
 
+#include "checker/cli/decimal_options.h"
 #include "core/base/limits.h"
 #include "core/base/version.h"
 #include "real/base/defaults.h"
@@ -104,6 +105,7 @@ std::expected<LoadOptions, LoadStop> read_load_options(int argc, const char* con
   real::tls::Files tls;
   bool is_insecure = false;
   real::api::declare_tls_flags(app, tls, is_insecure);
+  checker::read_integers_as_decimal(app);
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {

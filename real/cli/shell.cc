@@ -113,19 +113,30 @@ class Terminal {
   std::string history_ = history_path();
 };
 
+constexpr std::size_t kScriptLineBytesMax = 16U << 20U;
+
 bool is_comment(std::string_view line) {
   const std::size_t first = line.find_first_not_of(" \t");
   return first != std::string_view::npos && line[first] == '#';
 }
 
 /// Reads up to LF, or CR outside quotes; CRLF yields an extra empty line. Skips a UTF-8 byte order mark on
-/// any line, because scripts get concatenated. Returns false at the end of the input.
+/// any line, because scripts get concatenated. Returns false at the end of the input. A line that is too long
+/// ends one byte beyond the limit.
 bool read_script_line(std::string& line) {
   line.clear();
-  for (int next = std::getchar(); next != EOF; next = std::getchar()) {
-    if (next == '\n' || (next == '\r' && (is_comment(line) || split_words(line)))) return true;
+  // The first character that is no blank, and the quote that is open.
+  int first = 0;
+  int quote = 0;
+  for (int next = 0; line.size() <= kScriptLineBytesMax && (next = std::getchar()) != EOF;) {
+    if (next == '\n' || (next == '\r' && (first == '#' || quote == 0))) return true;
     line += static_cast<char>(next);
-    if (line == "\xEF\xBB\xBF") line.clear();
+    if (first == 0 && next != ' ' && next != '\t') first = next;
+    if (quote == 0 ? next == '\'' || next == '"' : next == quote) quote = quote == 0 ? next : 0;
+    if (line == "\xEF\xBB\xBF") {
+      line.clear();
+      first = 0;
+    }
   }
   return !line.empty();
 }
@@ -151,6 +162,10 @@ int run_script(Runner& runner, bool keeps_going) {
       fmt::print(stderr, "pawl: the script is encoded as UTF-16 or UTF-32; save it as UTF-8\n");
       return kExitUsage;
     }
+    // The rest of the line must not run as further commands, so even --keep-going stops here.
+    if (line.size() > kScriptLineBytesMax)
+      return runner.refuse_line(
+          fmt::format("a line of a script may have at most {} MiB", kScriptLineBytesMax >> 20U));
     const std::optional<int> next = run_line(runner, line, 0);
     if (!next) break;
     if (code == 0) code = *next;

@@ -117,6 +117,13 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
                     option.holds == Holds::AtOnce ? ", reloads" : "", Numbers{}.*option.value);
     app.add_option_function<std::uint32_t>(fmt::format("--{}", option.name), set, help);
   }
+  // The parser would read a leading zero as octal.
+  const auto strip_zeros = [](std::string word) {
+    return word.erase(
+        0, std::min(word.find_first_not_of('0'), word.find_first_of("xX") == 1 ? 0 : word.size() - 1));
+  };
+  for (CLI::Option* option : app.get_options())
+    if (option->get_type_name() == "UINT") option->transform(strip_zeros);
 }
 
 }  // namespace pawl::real

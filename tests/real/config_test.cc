@@ -39,6 +39,11 @@ TEST(Config, WithoutAnyIsASingleNodeOnLoopback) {
   EXPECT_TRUE(config->members.empty());
 }
 
+TEST(Config, ReadsLeadingZerosAsDecimal) {
+  EXPECT_EQ(read({"--id", "010"})->id, NodeId{10});
+  EXPECT_EQ(read({"--id", "09"})->id, NodeId{9});
+}
+
 TEST(Config, SaysWhenOthersAreAskedWhetherTheFolderIsOld) {
   EXPECT_EQ(read({})->confirm, Confirm::Moved);
   EXPECT_EQ(read({"--confirm", "always"})->confirm, Confirm::Always);

@@ -154,6 +154,10 @@ def refusals(folder):
         for mebibytes in (1, 8):
             code, _, err = pawl(endpoint, [], "next-sequence " + "n" * (mebibytes << 20) + "\n")
             expect(f"a name of {mebibytes} MiB: {err[:200]}", (1, True), (code, "1024" in err))
+        code, _, err = pawl(endpoint, [], "next-sequence '" + "\r" * (1 << 20) + "'\n")
+        expect(f"carriage returns in a quoted name: {err[:200]}", (1, True), (code, "1024" in err))
+        code, out, err = pawl(endpoint, ["--keep-going"], "#" * (16 << 20) + " \ncreate-sequence late\n")
+        expect("a line that is too long", (64, "", True), (code, out, "16 MiB" in err))
         code, out, err = pawl(endpoint, [], "delete-sequence a\n")
         expect("delete what is not there", (1, "", "not found\n"), (code, out, err))
         script = "create-sequence s\nnext-sequence nobody\nnext-sequence s\n"
