@@ -6,9 +6,9 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <system_error>
 
+#include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
 
 namespace pawl::sim {
@@ -36,12 +36,9 @@ std::expected<std::vector<std::string>, std::string> scenario_files(const std::v
 }
 
 std::expected<ChoiceList, std::string> read_choices(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  if (!file || !(text << file.rdbuf()))
-    return std::unexpected(
-        fmt::format("{}: cannot be read; check that the file exists and is not empty", path));
-  auto list = list_of(text.str());
+  const auto text = read_input(path, {"a list of choices", 256});
+  if (!text) return std::unexpected(text.error());
+  auto list = list_of(*text);
   if (!list) return std::unexpected(fmt::format("{}: {}", path, list.error()));
   return list;
 }
@@ -50,6 +47,10 @@ bool write_file(const std::string& path, const std::string& text) {
   if (path == "-") {
     fmt::print("{}", text);
     return std::fflush(stdout) == 0;
+  }
+  if (is_input(path)) {
+    complain(fmt::format("{} is an input, and stays as it is; choose another place for the output", path));
+    return false;
   }
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
   file << text;

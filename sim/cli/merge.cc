@@ -181,10 +181,12 @@ Verb merge_verb() {
        .need = Option::Need::MustBeThere},
       {.name = "--json",
        .about = "write the merged results to this file as JSON (- for standard output)",
-       .place = &request->json_out},
+       .place = &request->json_out,
+       .is_output = true},
       {.name = "--junit",
        .about = "write the merged results to this file as JUnit XML (- for standard output)",
-       .place = &request->junit_out},
+       .place = &request->junit_out,
+       .is_output = true},
   };
   return {"merge", "combine the JSON results of a campaign's shards", std::move(options),
           [request] { return merge_results(*request); }};

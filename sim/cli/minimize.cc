@@ -56,11 +56,13 @@ Verb minimize_verb(const Subject& subject, const std::string& program) {
   std::vector<Option> options = options_of(asked->run, subject);
   options.push_back({.name = "--save",
                      .about = "write a scenario that reproduces the minimised run to this file",
-                     .place = &asked->save});
+                     .place = &asked->save,
+                     .is_output = true});
   if (subject.blame_core)
     options.push_back({.name = "--test",
                        .about = "also model-check the core, and write any violation to this file as a test",
-                       .place = &asked->test});
+                       .place = &asked->test,
+                       .is_output = true});
   return {"minimize", "shrink a failing run to the fewest choices that fail in the same way",
           std::move(options), [&subject, asked] { return minimize_run(subject, *asked); }};
 }

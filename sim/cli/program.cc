@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
 #include <limits>
 #include <memory>
@@ -9,7 +10,9 @@
 #include <type_traits>
 #include <utility>
 
+#include "checker/cli/decimal_options.h"
 #include "core/base/overloaded.h"
+#include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/help.h"
 #include "sim/cli/verbs.h"
@@ -22,9 +25,12 @@ CLI::Option* add_number(CLI::App& command, const Option& option, const Bounded<V
   CLI::Option* added = command.add_option(option.name, *number.place, option.about);
   // CLI11's own check would name the largest double, in 309 digits.
   const auto digits_alone = [](const std::string& word) {
-    const bool is_number = !word.empty() && word.find_first_not_of("0123456789") == std::string::npos;
-    return is_number ? std::string() : "'" + word + "' is not a non-negative integer";
+    std::uint64_t value = 0;
+    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), value);
+    const bool is_number = error == std::errc() && end == word.data() + word.size();
+    return is_number ? std::string() : "'" + word + "' is not a non-negative integer of 64 bits";
   };
+  if (std::is_integral_v<Value>) added->transform(checker::decimal_integer());
   if (std::is_integral_v<Value> && number.min == Value{} && number.max == std::numeric_limits<Value>::max())
     return added->check(CLI::Validator(digits_alone, ""));
   return added->check(CLI::Range(number.min, number.max));
@@ -59,6 +65,17 @@ CLI::App* add_verb(CLI::App& app, const Verb& verb) {
   return command;
 }
 
+ExitCode perform(const Verb& verb) {
+  for (const Option& option : verb.options) {
+    if (!option.is_output) continue;
+    const std::string complaint = claim_output(option.name, *std::get<std::string*>(option.place));
+    if (complaint.empty()) continue;
+    complain(complaint);
+    return kUsage;
+  }
+  return verb.act();
+}
+
 }  // namespace
 
 int simulate(const Subject& subject, int argc, char** argv) {
@@ -91,10 +108,13 @@ int simulate(const Subject& subject, int argc, char** argv) {
   take_over_checks();
   try {
     for (std::size_t i = 0; i < verbs.size(); ++i)
-      if (commands[i]->parsed()) return verbs[i].act();
+      if (commands[i]->parsed()) return perform(verbs[i]);
   } catch (const std::system_error& error) {
     complain(std::string(error.what()) + "; try fewer --jobs, or --in-process");
     return kUnknown;
+  } catch (const std::bad_alloc&) {
+    complain(kOutOfMemory);
+    return kDamaged;
   }
   return kUsage;
 }

@@ -7,6 +7,7 @@
 #include <stdexcept>
 
 #include "sim/base/strings.h"
+#include "sim/base/user_files.h"
 
 namespace pawl::sim {
 namespace {
@@ -114,6 +115,7 @@ CampaignReport read_campaign(const json& in) {
 }  // namespace
 
 std::expected<std::vector<CampaignReport>, std::string> read_results(const std::string& path) {
+  if (std::string complaint = claim_input(path); !complaint.empty()) return std::unexpected(complaint);
   std::ifstream file(path, std::ios::binary);
   if (!file) return std::unexpected(fmt::format("{}: cannot open the file; check the path", path));
   try {

@@ -380,16 +380,19 @@ std::vector<Option> results_options(AskedToRun& asked) {
        .place = &asked.minimizes},
       {.name = "--json",
        .about = "write the results to this file as JSON (- for standard output)",
-       .place = &asked.json_out},
+       .place = &asked.json_out,
+       .is_output = true},
       {.name = "--junit",
        .about = "write the results to this file as JUnit XML (- for standard output)",
-       .place = &asked.junit_out},
+       .place = &asked.junit_out,
+       .is_output = true},
       {.name = "--marks",
        .about = "print which coverage points the runs hit and missed",
        .place = &asked.shows_marks},
       {.name = "--marks-out",
        .about = "write `name TAB runs TAB hits` for each coverage point to this file",
-       .place = &asked.marks_out},
+       .place = &asked.marks_out,
+       .is_output = true},
   };
 }
 

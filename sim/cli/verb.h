@@ -38,6 +38,8 @@ struct Option {
   /// Another option that it does not go with, or not without; empty: none.
   std::string excludes{};
   std::string needs{};
+  /// Its value is the name of a file that the verb writes.
+  bool is_output = false;
 };
 
 struct Verb {

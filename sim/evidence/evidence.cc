@@ -12,6 +12,7 @@
 #include "checker/check.h"
 #include "checker/history/event_reader.h"
 #include "checker/page/page_of.h"
+#include "sim/base/user_files.h"
 #include "sim/evidence/plots.h"
 #include "sim/evidence/stacks.h"
 #include "sim/oracle/builtin.h"
@@ -34,7 +35,9 @@ class Folder {
   }
   fs::path file(std::string_view name) const { return path_ / name; }
   void write(std::string_view name, std::string_view text) {
-    std::ofstream out(file(name), std::ios::binary | std::ios::trunc);
+    // The run may have been made from an edited list of choices in this very folder.
+    std::ofstream out(file(name).concat(is_input(file(name)) ? ".new" : ""),
+                      std::ios::binary | std::ios::trunc);
     out << text;
     out.close();
     if (out.fail() && failed_.empty()) failed_ = file(name).string() + ": cannot be written";

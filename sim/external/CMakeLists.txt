@@ -11,8 +11,8 @@ endfunction()
 add_sources(net net datagram_routing host_network segmentation socket tcp_connection)
 pawl_library(pawl_sim_net ${net} LIBS pawl_base fmt::fmt)
 
-add_sources(disk disk data_directory disk_image file_content file_table live_names losses names temporary_directory
-            write_backs written_ranges)
+add_sources(disk disk data_directory disk_image file_content file_table live_names losses names scratch_space
+            temporary_directory write_backs written_ranges)
 pawl_library(pawl_sim_disk ${disk} LIBS pawl_sim)
 
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
@@ -55,12 +55,13 @@ add_custom_command(OUTPUT ${embedded_source} VERBATIM
                    DEPENDS ${embedded} base/embed_files.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 pawl_library(pawl_sim_embedded ${embedded_source})
 
-add_sources(rest host antithesis gap_list host host_machine host_record preparation running_command thread_choices)
+add_sources(rest host antithesis gap_list host host_machine host_record preparation running_command templates
+            thread_choices)
 add_sources(rest clients client_pipe shipped_clients)
-add_sources(rest run all_faults cluster cluster_host cluster_run driver_history host_sites loss_log run_results
-            service_watch site_nemesis site_table system traffic workload_run)
-add_sources(rest cli cluster_reader command command_line consistency_models flags init_verb scenario server_guess
-            shared_fields test_verb workload_reader)
+add_sources(rest run all_faults cluster cluster_host cluster_run driver_history host_sites loss_log own_limits
+            run_results service_watch site_nemesis site_table system traffic workload_run)
+add_sources(rest cli cluster_reader command command_line consistency_models flags init_verb node_directories
+            scenario server_guess shared_fields test_verb workload_reader)
 pawl_library(pawl_sim_external ${rest}
   LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
 # It instantiates the simulator's templates, which is most of the compile time.

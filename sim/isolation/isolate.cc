@@ -52,6 +52,12 @@ std::string crash_detail(const Worker::Outcome& outcome, RunProgress::Stage stag
   return line.empty() ? detail : fmt::format("{}: {}", detail, line);
 }
 
+/// Only the kernel sends SIGKILL unasked.
+bool lacked_memory(const Worker::Outcome& outcome) {
+  return !outcome.has_timed_out &&
+         (outcome.death.ends_with("SIGKILL") || outcome.standard_error.contains("what():  std::bad_alloc"));
+}
+
 RunResult empty_result(std::uint64_t seed) {
   RunResult result;
   result.seed = seed;
@@ -133,6 +139,12 @@ class WorkerPool {
     isolation::RunOutput output = isolation::decode_output(outcome.output, settings);
     if (output.result) return std::move(*output.result);
     if (outcome.was_stopped) return interrupted_result(settings.seed, output.events, output.last.at);
+    if (lacked_memory(outcome)) {
+      RunResult result = empty_result(settings.seed);
+      result.unknown = fmt::format("a worker was {}, probably because {}", outcome.death, kOutOfMemory);
+      result.is_unsupported = true;
+      return result;
+    }
     RunResult result = run_until_crash(worker, settings, output);
     result.events = output.events;
     result.simulated = output.last.at - SimTime{};

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <google/protobuf/io/tokenizer.h>
 
-#include <fstream>
 #include <sstream>
 #include <utility>
 
 #include "sim/base/strings.h"
+#include "sim/base/user_files.h"
 
 namespace pawl::sim {
 namespace {
@@ -38,15 +38,9 @@ class FirstError final : public google::protobuf::io::ErrorCollector {
 }  // namespace
 
 std::expected<std::string, std::string> read_text(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return std::unexpected(fmt::format("{}: cannot be read; check the path", path));
-  std::ostringstream text;
-  text << file.rdbuf();
-  if (file.bad() || text.fail())
-    return std::unexpected(fmt::format("{}: cannot be read; check that it is a file and is not empty", path));
-  if (text.view().starts_with("\xff\xfe") || text.view().contains('\0'))
-    return std::unexpected(fmt::format("{}: the file is UTF-16 or binary; save it as UTF-8", path));
-  return normalize_text_file(text.view());
+  auto text = read_input(path, {"a scenario", 64});
+  if (text) *text = normalize_text_file(*text);
+  return text;
 }
 
 std::expected<void, std::string> parse_text(const std::string& file_name, const std::string& text,

@@ -199,13 +199,13 @@ class Errors(SimTest):
         self.one_line("run bad.textproto", echo(""), 65, "bad.textproto:3:1: nodes")
 
     def test_no_process_outlives_a_killed_simulator(self):
-        started = self.directory / "started"
+        mark = self.directory / "mark"
 
         def processes():
             found = []
             for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
                 try:
-                    found += [path] * (os.fsencode(started) in path.read_bytes())
+                    found += [path] * (os.fsencode(mark) in path.read_bytes())
                 except OSError:
                     continue
             return found
@@ -216,11 +216,11 @@ class Errors(SimTest):
                 self.assertLess(time.monotonic(), deadline)
                 time.sleep(0.05)
 
-        node = shlex.join(echo(f"open({str(started)!r}, 'w')\nwhile True: pass"))
+        node = shlex.join(echo(f"open('started', 'w')\nwhile True: {str(mark)!r}"))
         with subprocess.Popen([SIM, "run", "-w", "echo", "--step-timeout", "1000", "--", "sh", "-c", f"{node}; true"],
                               env=self.environment, cwd=self.directory) as sim:
             try:
-                wait_until(started.exists)
+                wait_until(lambda: any(self.scratch.glob("*/*/started")))
                 self.assertGreater(len(processes()), 6)
             finally:
                 sim.kill()

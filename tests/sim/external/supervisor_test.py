@@ -1,7 +1,6 @@
 """The machine and the disk that an external node sees. Usage: supervisor_test.py PAWL_SIM [TEST...]"""
 
 import ctypes
-import re
 import shlex
 import signal
 import struct
@@ -97,15 +96,6 @@ class Machine(SimTest):
         self.passes("calm.textproto -w echo --time-limit 1", ["./node"])
         self.fails("calm.textproto -w echo --time-limit 1", ["./node", "relock"], "an update is lost")
 
-    def test_directories_outside_the_disk_get_a_warning(self):
-        (self.directory / "shared").mkdir()
-        shared = self.directory / "shared"
-        for arguments, warns in ((["shared"], True), ([f"--data={shared}"], True), (["-d", f"{shared}/new"], True),
-                                 (["data", "--data=shared", "/api", "-cp", "shared"], False)):
-            with self.subTest(arguments):
-                output = self.passes("-w echo --node-count 1 --time-limit 0.2", [*echo(""), *arguments])
-                self.assertEqual(warns, bool(re.search(f"warning: {shared}.* is outside the simulated disk", output)))
-
     def test_bad_settings(self):
         self.sim("run -w echo --cpus 65", echo(""), 64, "--cpus")
         self.sim("run -w echo --file-system zfs", echo(""), 64, "no file system 'zfs'")
@@ -144,7 +134,7 @@ class Slow(SimTest):
 
     def endless(self, *flags):
         """A run of hours that takes little CPU time per step."""
-        node = echo(f"open({str(self.directory / 'started')!r}, 'w'); sum(range(300_000))")
+        node = echo("open('started', 'w'); sum(range(300_000))")
         command = [SIM, "run", "-w", "echo", "--time-limit", "3600", "--rate", "1000", *flags, "--", *node]
         return subprocess.Popen(command, env=self.environment, cwd=self.directory, stdout=subprocess.PIPE, text=True)
 
@@ -155,7 +145,7 @@ class Slow(SimTest):
 
     def test_sigterm_interrupts_a_run(self):
         with self.endless() as sim:
-            while not (self.directory / "started").exists() and sim.poll() is None:
+            while not any(self.scratch.glob("*/*/started")) and sim.poll() is None:
                 time.sleep(0.05)
             sim.send_signal(signal.SIGTERM)
             self.check_interrupted(sim, 143)

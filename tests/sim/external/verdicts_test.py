@@ -99,6 +99,7 @@ class Quick(Verdicts):
                            says=f"stopped after step {step} ")
         cores = [len(re.findall("core file: gdb .*-(?:crasher|python)", it)) for it in (found, stopped)]
         self.assertEqual([1, 2], cores)
+        self.assertEqual({0o600}, {core.stat().st_mode & 0o777 for core in self.directory.rglob("*.core")})
         self.sim("replay s.textproto --quiet --stop-at-step 9 --core nobody", code=64, says="the hosts are: db, c1")
         if not shutil.which("gdb"):
             self.skipTest("gdb is not installed")
