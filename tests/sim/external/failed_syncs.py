@@ -68,4 +68,4 @@ def repeat():
 
 if __name__ == "__main__":
     verb, *names = sys.argv[1:]
-    sys.exit({"fail": lambda name: not fails(name), "act": act, "look": look, "repeat": repeat}[verb](*names))
+    {"fail": lambda name: print(fails(name)), "act": act, "look": look, "repeat": repeat}[verb](*names)

@@ -179,17 +179,23 @@ class RealExt4(LoopDeviceTest):
         """The image lies in a small tmpfs. While that is full, a write to a free block of the disk fails."""
         def run(place, *arguments):
             return subprocess.check_output([*PYTHON, "-B", HERE / "failed_syncs.py", *arguments], cwd=place, text=True)
+
+        def fails(story):
+            (disk / story).unlink(missing_ok=True)
+            # It reports the failure of the story before.
+            subprocess.run(["sync", "-f", disk], capture_output=True)
+            subprocess.run(["/sbin/fstrim", disk], check=True)
+            subprocess.run(["cp", "/dev/zero", store / "filler"], capture_output=True)
+            failed = run(disk, "fail", story).strip() == "True"
+            (store / "filler").unlink()
+            return failed
         store = self.mount(self.directory / "store", ("-t", "tmpfs", "-o", "size=40m"))
         disk = self.new_disk("32M", store)
         subprocess.run(["fallocate", "-l", "32M", self.image], check=True)
         for story, (kept, _) in AFTER_A_FAILED_SYNC.items():
             with self.subTest(story):
-                # It reports the failure of the story before.
-                subprocess.run(["sync", "-f", disk], capture_output=True)
-                subprocess.run(["/sbin/fstrim", disk], check=True)
-                subprocess.run(["cp", "/dev/zero", store / "filler"], capture_output=True)
-                run(disk, "fail", story)
-                (store / "filler").unlink()
+                # The kernel's own work on the disk can free a page of the tmpfs at any time.
+                self.assertTrue(any(fails(story) for _ in range(5)), "no sync failed")
                 # Some kernels fail the read of an evicted page, where others give zeros.
                 shown = run(disk, "act", story).replace("EIO", "0")
                 self.assertEqual({story: {kept}}, fates_in(shown + run(self.cut_power(story), "look")))
