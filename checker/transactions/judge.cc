@@ -116,7 +116,10 @@ class Judge {
     for (TxnId txn = 0; txn < log_.all.size(); ++txn) {
       if (versions_.is_committed[txn]) members.push_back(txn);
     }
-    if (implies(plan_.first, Level::SnapshotIsolation)) settle_by_order(members, plan_.first);
+    if (implies(plan_.first, Level::SnapshotIsolation)) {
+      try_real_time(members);
+      settle_by_order(members, plan_.first);
+    }
     // Failing that, a stronger level that holds or a weaker one that is refuted decides it.
     const auto is_related = [&](Level level) {
       return implies(level, plan_.first) || implies(plan_.first, level);
@@ -126,6 +129,16 @@ class Judge {
     }
     if (plan_.on_decided && report_.of(plan_.first) != Standing::Open) plan_.on_decided(report_);
     settle_others(members);
+  }
+
+  // Real time leaves the fewest orders to try, and an order that keeps it proves the weaker level too.
+  void try_real_time(std::span<const TxnId> members) {
+    const Level timed = implies(plan_.first, Level::Serializable) ? Level::StrictSerializable
+                                                                  : Level::StrongSnapshotIsolation;
+    const auto is_open = [&](Level level) { return report_.of(level) == Standing::Open; };
+    if (timed == plan_.first || !is_open(plan_.first) || !is_open(timed) || is_doubtful(timed)) return;
+    const WriteOrder found = order_writes(log_, versions_, members, timed, limits_);
+    if (found.answer == WriteOrder::Answer::Found) settle_by(found, members, timed);
   }
 
   void settle_others(std::span<const TxnId> members) {

@@ -358,5 +358,18 @@ class Results(unittest.TestCase):
             levels = json.loads(self.check(0, snapshot_history(), "--json", "--level", level))["levels"]
             self.assertEqual(levels["snapshot-isolation"], snapshots)
 
+    def test_the_real_time_order_is_tried_first(self):
+        rand, store, text = random.Random(1), {}, ""
+        for turn in range(50):
+            steps = {}
+            for client in rand.sample(range(8), 8):
+                read, key = rand.sample(range(4), 2)
+                store[key] = turn * 8 + client
+                steps[client] = f"[[:r {read} {store.get(read, 'nil')}] [:w {key} {store[key]}]]"
+            text += "".join(f"{client} :{kind} :txn {steps[client]}\n" for kind in ("invoke", "ok") for client in range(8))
+        for level in ("snapshot-isolation", "strong-session-snapshot-isolation"):
+            levels = json.loads(self.check(0, text, "--json", "--level", level))["levels"]
+            self.assertEqual(levels["strong-snapshot-isolation"], "holds")
+
 
 unittest.main()
