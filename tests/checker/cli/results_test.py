@@ -164,10 +164,12 @@ class Results(unittest.TestCase):
         self.assertIn("--key-field k", self.check(1, keyed("k", 1, 2, "next", "next")))
         self.check_streamed(0, keyed("k", 1, 2, "next", "next"), "--key-field", "k")
         for text in (
-            write + "{:process :nemesis :type :info :f :write :time 0}\n{:process :chaos :type :info :f :kill}\n" + read,
+            write + "{:process :nemesis :type :info :f :write :time 0}\n"
+            + "{:process :chaos :type :info :f :kill}\n" + read,
             write + timed("read", 1, 5, 0, 1, "info") + timed("read", 1, 6, 7),
             "{:process 1 :type :invoke :f :read :time 2}\n" + write + read,
-            logged("INFO jepsen.core - Analysis complete", ' {:op {:type :invoke, :process 1}, :status :ok :valid? true}',
+            logged("INFO jepsen.core - Analysis complete",
+                   ' {:op {:type :invoke, :process 1}, :status :ok :valid? true}',
                    "throw+: {:type :timeout, :op {:type :invoke, :process 1}}"),
             keyed("node", 1, 2), keyed("id", 1, 2), keyed("k", 1, 1), keyed("key 7 :k", 1, 2),
             op("acquire", "nil", "nil") + op("release", "nil", "nil"), op("generate", "nil", 1),
@@ -366,7 +368,8 @@ class Results(unittest.TestCase):
                 read, key = rand.sample(range(4), 2)
                 store[key] = turn * 8 + client
                 steps[client] = f"[[:r {read} {store.get(read, 'nil')}] [:w {key} {store[key]}]]"
-            text += "".join(f"{client} :{kind} :txn {steps[client]}\n" for kind in ("invoke", "ok") for client in range(8))
+            for kind in ("invoke", "ok"):
+                text += "".join(f"{client} :{kind} :txn {steps[client]}\n" for client in range(8))
         for level in ("snapshot-isolation", "strong-session-snapshot-isolation"):
             levels = json.loads(self.check(0, text, "--json", "--level", level))["levels"]
             self.assertEqual(levels["strong-snapshot-isolation"], "holds")

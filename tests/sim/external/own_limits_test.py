@@ -29,7 +29,8 @@ class Space(Limits):
     def with_mount(self, place, options, arguments=RUN):
         """Runs pawl-sim in a private mount namespace, with a new tmpfs. Returns its exit code and its output."""
         def run(*command):
-            return subprocess.run(["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o "$0" own "$1" && shift && exec "$@"',
+            return subprocess.run(["unshare", "-rm", "sh", "-c",
+                                   'mount -t tmpfs -o "$0" own "$1" && shift && exec "$@"',
                                    options, place, *command], cwd=self.directory, env=self.environment, text=True,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         if not shutil.which("unshare") or run("true").returncode != 0:

@@ -1,6 +1,7 @@
 """The machine and the disk that an external node sees. Usage: supervisor_test.py PAWL_SIM [TEST...]"""
 
 import ctypes
+import re
 import shlex
 import signal
 import struct

@@ -43,7 +43,8 @@ class UserFiles(ServerTest):
         return path
 
     def check(self, command, more, code=0, says=""):
-        self.write("s.textproto", f'title: "t" action {{ command: "true" }} check {{ command: {json.dumps(command)} {more} }}')
+        self.write("s.textproto",
+                   f'title: "t" action {{ command: "true" }} check {{ command: {json.dumps(command)} {more} }}')
         return self.sim("run s.textproto --no-evidence --rerun-every 0", code=code, says=says)
 
 

@@ -1,4 +1,4 @@
-"""Prints how each call that can wait is ended from another thread. The output must be the same on Linux and in pawl-sim.
+"""Prints how another thread ends each call that can wait. The output must be the same on Linux and in pawl-sim.
 
 No result depends on speed: before each step, the waiting thread has ended or sleeps in its call.
 """
