@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "sim/base/strings.h"
+#include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/goals.h"
 
 namespace pawl::sim {
@@ -69,7 +70,8 @@ std::string FloorSum::below() const {
   if (runs_ >= kRunsToJudge && thin_runs_ * 100 > runs_ * kThinPercentMax)
     return fmt::format("{} of {} runs had too little activity; the limit is {} %", thin_runs_, runs_,
                        kThinPercentMax);
-  return never_succeeded(totals());
+  const std::string never = never_succeeded(totals());
+  return never.empty() ? rarely_answered(totals()) : never;
 }
 
 }  // namespace pawl::sim

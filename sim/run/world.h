@@ -370,6 +370,8 @@ void World<S>::end_faults() {
       return std::string("stays impaired until service resumes, possibly with other nodes");
     });
   }
+  if constexpr (requires { S::on_end_of_faults(plan_, nemesis_.story()); })
+    S::on_end_of_faults(plan_, nemesis_.story());
   nemesis_.end(away, how);
   clients_.become_perfect();
   faults_ended_ = queue_.now();

@@ -1,0 +1,81 @@
+#include "sim/oracle/campaign_counts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "sim/base/strings.h"
+
+namespace pawl::sim {
+namespace {
+
+/// A kind of call needs so many answers in a hundred calls.
+constexpr std::uint64_t kAnsweredPercentMin = 5;
+
+/// The names identify these counts, also in the result files of shards.
+std::string_view prefix_of(Counted what) {
+  constexpr std::array<std::string_view, 6> kPrefixes{
+      "answered calls: ",     "unanswered calls: ", "ended commands: ",
+      "faults that struck: ", "restarts: ",         "unfinished drivers: "};
+  return kPrefixes[static_cast<std::size_t>(what)];
+}
+
+/// Such as "3 calls (2 read, 1 write)".
+std::string counts_text(std::string_view noun, const std::vector<NamedCount>& counts) {
+  std::uint64_t total = 0;
+  std::string parts;
+  for (const auto& [name, count] : counts) {
+    total += count;
+    parts += fmt::format("{}{} {}", parts.empty() ? "" : ", ", count, name);
+  }
+  return fmt::format("{} {}{}{}", total, noun, total == 1 ? "" : "s",
+                     parts.empty() ? "" : " (" + parts + ')');
+}
+
+}  // namespace
+
+Floor campaign_count(Counted what, std::string_view name, std::uint64_t count) {
+  return {intern(fmt::format("{}{}", prefix_of(what), single_line(name))), count, 0};
+}
+
+std::vector<NamedCount> counts_of(Counted what, const std::vector<Floor>& totals) {
+  std::vector<NamedCount> counts;
+  for (const Floor& floor : totals)
+    if (floor.is > 0 && floor.what.starts_with(prefix_of(what)))
+      counts.push_back({floor.what.substr(prefix_of(what).size()), floor.is});
+  return counts;
+}
+
+std::string rarely_answered(const std::vector<Floor>& totals) {
+  const std::vector<NamedCount> answers = counts_of(Counted::AnsweredCalls, totals);
+  for (const auto& [kind, unanswered] : counts_of(Counted::UnansweredCalls, totals)) {
+    const auto found = std::ranges::find(answers, kind, &NamedCount::name);
+    const std::uint64_t answered = found == answers.end() ? 0 : found->count;
+    if (100 * answered < kAnsweredPercentMin * (answered + unanswered))
+      return fmt::format(
+          "only {} of {} {} calls were answered, which is below {} %; look for their errors in a replay, or "
+          "make "
+          "the faults rarer or shorter",
+          answered, answered + unanswered, kind, kAnsweredPercentMin);
+  }
+  return {};
+}
+
+std::string evidence_summary(const std::vector<Floor>& totals) {
+  const auto calls = counts_of(Counted::AnsweredCalls, totals);
+  const auto commands = counts_of(Counted::EndedCommands, totals);
+  const auto restarts = counts_of(Counted::Restarts, totals);
+  // Each run of real programs counts its restarts, even if it has none.
+  if (std::ranges::none_of(
+          totals, [](const Floor& floor) { return floor.what.starts_with(prefix_of(Counted::Restarts)); }))
+    return {};
+  return fmt::format("checked {}{} under {}{}", counts_text("call", calls),
+                     commands.empty() ? "" : " and " + counts_text("exit code", commands),
+                     counts_text("fault", counts_of(Counted::Faults, totals)),
+                     restarts.empty()
+                         ? ""
+                         : fmt::format("; {} after a server's own exit", counts_text("restart", restarts)));
+}
+
+}  // namespace pawl::sim
