@@ -1,11 +1,18 @@
 #pragma once
 // What goes wrong with what the program was told, on standard error.
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace pawl::sim {
 
 /// One line, behind the program's name.
 void complain(std::string_view what);
+
+/// As complain(), for something that lets the command go on. Only for the main thread.
+void warn(std::string what);
+/// All that warn() has printed, for the result files.
+const std::vector<std::string>& warnings_so_far();
 
 }  // namespace pawl::sim

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "sim/base/strings.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/files.h"
 #include "sim/cli/read_results.h"
@@ -124,6 +125,9 @@ CampaignReport merged_report(const std::vector<CampaignPart>& parts) {
     merged.cost.wall = std::max(merged.cost.wall, report.cost.wall);
     merged.cost.processor += report.cost.processor;
     merged.was_interrupted = merged.was_interrupted || report.was_interrupted;
+    for (const std::string& warning : report.command_warnings)
+      if (std::ranges::count(merged.command_warnings, warning) == 0)
+        merged.command_warnings.push_back(warning);
     merged.bad_runs.insert(merged.bad_runs.end(), report.bad_runs.begin(), report.bad_runs.end());
   }
   std::ranges::sort(merged.bad_runs, {}, [](const BadRun& run) { return std::tie(run.seed, run.at_site); });
@@ -151,6 +155,8 @@ void print_merged(std::FILE* out, const CampaignReport& report) {
   }
   if (left != 0) fmt::print(out, "... and {} more\n", left);
   fmt::print(out, "{}", summary_text(report.invocation.scenario, report.sum, report.cost));
+  for (const std::string& warning : report.command_warnings)
+    fmt::print(out, "WARNING   {}: {}\n", report.invocation.scenario, single_line(warning));
   if (!report.incomplete.empty())
     fmt::print(out, "UNKNOWN   {}: {}\n", report.invocation.scenario, report.incomplete);
 }

@@ -99,6 +99,7 @@ CampaignReport read_campaign(const json& in) {
   in.at("interrupted").get_to(report.was_interrupted);
   report.invocation.arguments = in.value("arguments", "");
   report.incomplete = in.value("incomplete", "");
+  report.command_warnings = in.value("command_warnings", std::vector<std::string>());
   report.sum = read_sum(in);
   report.cost = {seconds_field(in, "wall_s"), seconds_field(in, "processor_s")};
   for (const json& run : in.at("bad_runs")) report.bad_runs.push_back(read_bad_run(run));

@@ -128,7 +128,10 @@ class Campaign {
     report_.cost.wall = Clock::now() - begin;
     report_.cost.processor = cpu_time_with_workers() - processor_begin;
     if (untold_ > 0) fmt::print(asked_.out, "... and {} more\n", untold_);
-    if (violations_ == 0 && !report_.was_interrupted) tell_if_not_reproduced(asked_.out, scenario_.path);
+    report_.command_warnings = warnings_so_far();
+    if (violations_ == 0 && !report_.was_interrupted)
+      if (std::string note = tell_if_not_reproduced(asked_.out, scenario_.path); !note.empty())
+        report_.command_warnings.push_back(std::move(note));
     return std::move(report_);
   }
 

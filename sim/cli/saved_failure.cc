@@ -20,18 +20,19 @@ std::string saved_failure_header(std::string_view oracle, std::string_view detai
   return fmt::format("{}{}`:\n# {}\n", kSavedFailureMark, oracle, single_line(detail));
 }
 
-void tell_if_not_reproduced(std::FILE* out, const std::string& path) {
+std::string tell_if_not_reproduced(std::FILE* out, const std::string& path) {
   std::error_code error;
-  if (!std::filesystem::is_regular_file(path, error)) return;
+  if (!std::filesystem::is_regular_file(path, error)) return {};
   std::string line;
   std::getline(std::ifstream(path), line);
-  if (!line.starts_with(kSavedFailureMark)) return;
+  if (!line.starts_with(kSavedFailureMark)) return {};
   line.erase(0, kSavedFailureMark.size());
-  fmt::print(
-      out,
-      "note: {} was saved for a violation of `{}`, and no longer reproduces it. Either the bug is fixed, "
-      "or the programs or the simulator have changed so that the same choices give another run.\n",
+  std::string note = fmt::format(
+      "{} was saved for a violation of `{}`, and no longer reproduces it. Either the bug is fixed, "
+      "or the programs or the simulator have changed so that the same choices give another run.",
       path, single_line(line.substr(0, line.find('`'))));
+  fmt::print(out, "note: {}\n", note);
+  return note;
 }
 
 }  // namespace pawl::sim

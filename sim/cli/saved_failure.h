@@ -11,6 +11,7 @@ namespace pawl::sim {
 std::string saved_failure_header(std::string_view oracle, std::string_view detail);
 
 /// The scenario at this path has had no violation. Says so on `out` if it was saved for one.
-void tell_if_not_reproduced(std::FILE* out, const std::string& path);
+/// Returns what it has printed, if anything.
+std::string tell_if_not_reproduced(std::FILE* out, const std::string& path);
 
 }  // namespace pawl::sim

@@ -39,6 +39,11 @@ Floor campaign_count(Counted what, std::string_view name, std::uint64_t count) {
   return {intern(fmt::format("{}{}", prefix_of(what), single_line(name))), count, 0};
 }
 
+bool is_counted(Counted what, const std::vector<Floor>& totals) {
+  return std::ranges::any_of(totals,
+                             [&](const Floor& floor) { return floor.what.starts_with(prefix_of(what)); });
+}
+
 std::vector<NamedCount> counts_of(Counted what, const std::vector<Floor>& totals) {
   std::vector<NamedCount> counts;
   for (const Floor& floor : totals)
@@ -67,9 +72,7 @@ std::string evidence_summary(const std::vector<Floor>& totals) {
   const auto commands = counts_of(Counted::EndedCommands, totals);
   const auto restarts = counts_of(Counted::Restarts, totals);
   // Each run of real programs counts its restarts, even if it has none.
-  if (std::ranges::none_of(
-          totals, [](const Floor& floor) { return floor.what.starts_with(prefix_of(Counted::Restarts)); }))
-    return {};
+  if (!is_counted(Counted::Restarts, totals)) return {};
   return fmt::format("checked {}{} under {}{}", counts_text("call", calls),
                      commands.empty() ? "" : " and " + counts_text("exit code", commands),
                      counts_text("fault", counts_of(Counted::Faults, totals)),

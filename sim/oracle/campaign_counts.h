@@ -32,6 +32,8 @@ struct NamedCount {
   std::string_view name;
   std::uint64_t count = 0;
 };
+/// Some run has counted this, even if as 0.
+bool is_counted(Counted what, const std::vector<Floor>& totals);
 /// Those above 0.
 std::vector<NamedCount> counts_of(Counted what, const std::vector<Floor>& totals);
 /// Describes a kind of call that was almost never answered. Empty if there is none.

@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
+
+#include "sim/oracle/campaign_counts.h"
 
 namespace pawl::sim {
 namespace {
@@ -15,13 +18,6 @@ std::uint64_t whole_ms(Duration duration) {
   return static_cast<std::uint64_t>(duration.ns / milliseconds(1).ns);
 }
 
-}  // namespace
-
-std::vector<Floor> fault_counts(const FaultTime& time) {
-  if (!time.has_faults) return {{kFaultlessCount, 1, 0}};
-  return {{kFaultTimeCount, whole_ms(time.length), 0}, {kUnavailableCount, whole_ms(time.unavailable), 0}};
-}
-
 std::string fault_warning(const std::vector<Floor>& totals) {
   const auto total = [&](std::string_view what) {
     const auto found = std::ranges::find(totals, what, &Floor::what);
@@ -30,6 +26,8 @@ std::string fault_warning(const std::vector<Floor>& totals) {
   if (total(kFaultlessCount) > 0)
     return "the scenario has no faults; add fault blocks, or pass --nemesis all or --each-site";
   const std::uint64_t length = total(kFaultTimeCount);
+  if (length > 0 && is_counted(Counted::Faults, totals) && counts_of(Counted::Faults, totals).empty())
+    return "no fault struck; run more seeds, or make the faults more frequent or the drivers longer";
   const std::uint64_t unavailable = total(kUnavailableCount);
   if (length == 0 || 2 * unavailable <= length) return {};
   return fmt::format(
@@ -37,6 +35,24 @@ std::string fault_warning(const std::vector<Floor>& totals) {
       "make "
       "them rarer or shorter",
       100 * unavailable / length);
+}
+
+}  // namespace
+
+std::vector<Floor> fault_counts(const FaultTime& time) {
+  if (!time.has_faults) return {{kFaultlessCount, 1, 0}};
+  return {{kFaultTimeCount, whole_ms(time.length), 0}, {kUnavailableCount, whole_ms(time.unavailable), 0}};
+}
+
+std::vector<std::string> campaign_warnings(const std::vector<Floor>& totals) {
+  std::vector<std::string> warnings;
+  if (std::string warning = fault_warning(totals); !warning.empty()) warnings.push_back(std::move(warning));
+  for (const auto& [driver, count] : counts_of(Counted::UnfinishedDrivers, totals))
+    warnings.push_back(
+        fmt::format("{} was stopped before its end in {} of the runs; give its block a larger `timeout_ms`, "
+                    "or `endless: true` if it is only load",
+                    driver, count));
+  return warnings;
 }
 
 }  // namespace pawl::sim

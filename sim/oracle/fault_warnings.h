@@ -20,7 +20,7 @@ struct FaultTime {
 };
 
 std::vector<Floor> fault_counts(const FaultTime& time);
-/// For the totals of a campaign. Empty if there is nothing to warn of.
-std::string fault_warning(const std::vector<Floor>& totals);
+/// For the totals of a campaign.
+std::vector<std::string> campaign_warnings(const std::vector<Floor>& totals);
 
 }  // namespace pawl::sim

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "sim/base/strings.h"
+#include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/fault_warnings.h"
 #include "sim/run/site_faults.h"
 
@@ -58,7 +59,10 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
                                 ? fmt::format("seed {}", sum.first_seed)
                                 : fmt::format("seeds {} to {}", sum.first_seed, sum.last_seed);
   const std::string floors = sum.floors.below();
-  const std::string warning = fault_warning(sum.floors.totals());
+  const std::string evidence = sum.violations == 0 ? evidence_summary(sum.floors.totals()) : "";
+  std::string warnings;
+  for (const std::string& warning : campaign_warnings(sum.floors.totals()))
+    warnings += fmt::format("WARNING   {}: {}\n", scenario_path, warning);
   const std::string sites = site_summary(sum.floors.totals());
   return fmt::format(
              "{}: {} runs, {} violations, {} unknown, {} low-activity, {}, {} s simulated in {:.1f} s "
@@ -73,7 +77,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
                  static_cast<std::uint64_t>(static_cast<double>(sum.simulated_ms) / 1000.0 / processor))) +
          performance_text(sum.performance) +
          (sites.empty() ? "" : fmt::format("{}: {}\n", scenario_path, sites)) +
-         (warning.empty() ? "" : fmt::format("WARNING   {}: {}\n", scenario_path, warning)) +
+         (evidence.empty() ? "" : fmt::format("{}: {}\n", scenario_path, evidence)) + warnings +
          (floors.empty() ? "" : fmt::format("UNKNOWN   {}: {}\n", scenario_path, floors));
 }
 

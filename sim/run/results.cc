@@ -4,9 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <string_view>
+#include <utility>
 
 #include "checker/history/value.h"
 #include "sim/base/strings.h"
+#include "sim/oracle/campaign_counts.h"
+#include "sim/oracle/fault_warnings.h"
 
 namespace pawl::sim {
 namespace {
@@ -15,6 +18,19 @@ std::string json_text(std::string_view text) {
   std::string out;
   checker::append_json(out, checker::Value::of(valid_utf8(text)));
   return out;
+}
+
+std::string json_list(const std::vector<std::string>& texts) {
+  std::string out;
+  for (const std::string& text : texts) out += (out.empty() ? "" : ", ") + json_text(text);
+  return '[' + out + ']';
+}
+
+std::vector<std::string> warnings_of(const CampaignReport& report) {
+  std::vector<std::string> warnings = report.command_warnings;
+  for (std::string& warning : campaign_warnings(report.sum.floors.totals()))
+    warnings.push_back(std::move(warning));
+  return warnings;
 }
 
 double seconds_of(std::chrono::nanoseconds time) { return static_cast<double>(time.count()) / 1e9; }
@@ -86,6 +102,8 @@ std::string merge_fields(const CampaignReport& report) {
                     shard->index, shard->count, shard->campaign_seed, shard->campaign_runs);
   if (!report.invocation.arguments.empty())
     text += ", \"arguments\": " + json_text(report.invocation.arguments);
+  if (!report.command_warnings.empty())
+    text += ", \"command_warnings\": " + json_list(report.command_warnings);
   if (!report.incomplete.empty()) text += ", \"incomplete\": " + json_text(report.incomplete);
   return text;
 }
@@ -102,6 +120,7 @@ std::string json_of(const CampaignReport& report) {
       "    \"violations\": {}, \"unknown\": {}, \"thin\": {}, \"below_floors\": {},\n"
       "    \"events\": {}, \"acknowledged\": {}, \"simulated_ms\": {}, \"wall_s\": {:.3f}, "
       "\"processor_s\": {:.3f},\n"
+      "    \"checked\": {}, \"warnings\": {},\n"
       "    {},\n{}"
       "    \"bad_runs\": [{}],\n"
       "    \"marks\": {}\n"
@@ -109,7 +128,8 @@ std::string json_of(const CampaignReport& report) {
       json_text(report.invocation.scenario), json_text(report.invocation.oracles_off), report.was_interrupted,
       sum.first_seed, sum.last_seed, sum.runs, sum.violations, sum.unknown, sum.floors.thin_runs(),
       json_text(sum.floors.below()), sum.events, sum.acknowledged, sum.simulated_ms,
-      seconds_of(report.cost.wall), seconds_of(report.cost.processor), merge_fields(report),
+      seconds_of(report.cost.wall), seconds_of(report.cost.processor),
+      json_text(evidence_summary(sum.floors.totals())), json_list(warnings_of(report)), merge_fields(report),
       performance_field(sum.performance), bad, json_of(sum.marks));
 }
 
@@ -157,6 +177,10 @@ std::string junit_of(const CampaignReport& report) {
   if (!error.empty())
     text += fmt::format("<error type=\"{}\" message=\"{}\"/>",
                         report.incomplete.empty() ? "floors" : "incomplete", escaped(error));
+  std::string output = evidence_summary(sum.floors.totals());
+  for (const std::string& warning : warnings_of(report))
+    output += (output.empty() ? "WARNING: " : "\nWARNING: ") + warning;
+  if (!output.empty()) text += fmt::format("<system-out>{}</system-out>", escaped(output));
   text += "</testcase>\n";
   for (const BadRun& run : report.bad_runs) text += junit_of(run, report);
   return text + "  </testsuite>\n";

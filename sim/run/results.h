@@ -52,6 +52,8 @@ struct CampaignReport {
   std::string scenario_hash{};
   /// Why a merged campaign lacks some of its runs; empty if it has all.
   std::string incomplete{};
+  /// The warnings that do not follow from `sum`, such as those about the scenario or the machine.
+  std::vector<std::string> command_warnings{};
 };
 
 /// One object with one member `campaigns`, an array in the order of `reports`. Times are in seconds, or as
