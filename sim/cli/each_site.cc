@@ -13,6 +13,7 @@
 namespace pawl::sim {
 namespace {
 
+constexpr std::uint32_t kSiteDepthMax = 2;
 constexpr std::string_view kEveryOne = "all";
 constexpr std::array<std::string_view, 4> kVisitNames{"first", "last", "random", kEveryOne};
 
@@ -53,22 +54,49 @@ std::vector<Option> options_of(EachSiteRequest& request) {
        .about = "comma-separated faults for each site: kill-process, crash (these two by default), "
                 "crash-keep-all, crash-keep-some, pause, full-disk, failed-disk or all",
        .place = &request.faults,
-       .complaint = site_faults_complaint,
-       .needs = "--each-site"},
+       .complaint = site_faults_complaint},
       {.name = "--site-visits",
        .about = "comma-separated visits of each site to strike: first (the default), last, random or all",
        .place = &request.visits,
-       .complaint = site_visits_complaint,
-       .needs = "--each-site"},
+       .complaint = site_visits_complaint},
       {.name = "--site-depth",
        .about = "2 also strikes the sites that only the recovery from the first fault passes (default 1)",
-       .place = Bounded<std::uint32_t>{&request.depth, 1, 2},
-       .needs = "--each-site"},
+       .place = Bounded<std::uint32_t>{&request.depth, 1, kSiteDepthMax}},
       {.name = "--site-filter",
        .about = "strike only the sites whose entry in `sites` contains this text",
-       .place = &request.filter,
-       .needs = "--each-site"},
+       .place = &request.filter},
   };
+}
+
+std::string complaint_about(const EachSiteRequest& request) {
+  if (const std::string error = request.faults.empty() ? "" : site_faults_complaint(request.faults);
+      !error.empty())
+    return "site_faults: " + error;
+  if (const std::string error = request.visits.empty() ? "" : site_visits_complaint(request.visits);
+      !error.empty())
+    return "site_visits: " + error;
+  return request.depth > kSiteDepthMax ? "site_depth must be 1 or 2" : "";
+}
+
+std::expected<EachSiteRequest, std::string> each_site_request(const EachSiteRequest& options,
+                                                              const ScenarioFile& scenario) {
+  const EachSiteRequest& own = scenario.each_site;
+  const char* const given = !options.faults.empty()   ? "--site-faults"
+                            : !options.visits.empty() ? "--site-visits"
+                            : options.depth != 0      ? "--site-depth"
+                            : !options.filter.empty() ? "--site-filter"
+                                                      : nullptr;
+  if (given != nullptr && !options.is_wanted && !own.is_wanted)
+    return std::unexpected(
+        fmt::format("{} requires --each-site, or `each_site: true` in the scenario", given));
+  const auto either = [](const std::string& first, const std::string& second) {
+    return first.empty() ? second : first;
+  };
+  return EachSiteRequest{.is_wanted = options.is_wanted || own.is_wanted,
+                         .faults = either(options.faults, either(own.faults, "kill-process,crash")),
+                         .visits = either(options.visits, either(own.visits, "first")),
+                         .depth = options.depth != 0 ? options.depth : std::max(own.depth, 1U),
+                         .filter = either(options.filter, own.filter)};
 }
 
 std::string identity_of(const EachSiteRequest& request) {

@@ -3,6 +3,7 @@
 // later one is the same run until its fault strikes.
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <set>
 #include <string>
@@ -13,22 +14,19 @@
 
 namespace pawl::sim {
 
-struct EachSiteRequest {
-  bool is_wanted = false;
-  /// Both are lists with commas.
-  std::string faults = "kill-process,crash";
-  std::string visits = "first";
-  std::uint32_t depth = 1;
-  std::string filter;
-};
-
 std::vector<Option> options_of(EachSiteRequest& request);
+/// What is wrong with a scenario's request; empty if nothing is.
+std::string complaint_about(const EachSiteRequest& request);
+/// The options override the scenario, and defaults fill in the rest. The error names an option that does not
+/// apply.
+std::expected<EachSiteRequest, std::string> each_site_request(const EachSiteRequest& options,
+                                                              const ScenarioFile& scenario);
 /// Equal for two requests that make the same runs. Empty if it is not wanted.
 std::string identity_of(const EachSiteRequest& request);
 
 class EachSitePlan {
  public:
-  /// `request` has passed the checks of its options, and must outlive this.
+  /// `request` comes from each_site_request(), and must outlive this.
   EachSitePlan(const EachSiteRequest& request, std::uint64_t seed) : request_(request), seed_(seed) {}
 
   /// Plans runs for those of a run's sites that no earlier one has passed. `at_site` is that run's.

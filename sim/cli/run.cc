@@ -1,11 +1,13 @@
 #include "sim/cli/verbs.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <charconv>
 #include <chrono>
 #include <cstdio>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -35,6 +37,8 @@ using Clock = std::chrono::steady_clock;
 constexpr std::uint64_t kToldMax = 10;
 constexpr std::uint64_t kEvidenceMax = 3;
 constexpr double kSecondsToMinimize = 60;
+/// One seed of real programs finds few bugs.
+constexpr std::uint64_t kDefaultCampaignRuns = 16;
 
 struct AskedToRun {
   std::string program;
@@ -42,7 +46,8 @@ struct AskedToRun {
   std::FILE* out = stdout;
   std::vector<std::string> paths;
   CampaignSettings campaign;
-  /// How many seeds; none: one, or, where there is a budget of time, as many as it allows.
+  std::optional<std::uint64_t> seed;
+  /// How many seeds; none: as many as a budget of time allows, a default campaign, or one.
   std::optional<std::uint64_t> runs;
   /// All campaigns together; none: they end by their runs alone.
   std::optional<double> seconds;
@@ -59,7 +64,22 @@ struct AskedToRun {
   std::uint64_t rerun_every = 50;
   Isolation isolation;
   EachSiteRequest each_site;
+  /// The number of seeds is kDefaultCampaignRuns, because nothing else was asked for.
+  bool is_default_campaign = false;
 };
+
+/// Fills in what depends on the scenario.
+std::expected<AskedToRun, std::string> request_for(AskedToRun asked, const ScenarioFile& scenario) {
+  auto each_site = each_site_request(asked.each_site, scenario);
+  if (!each_site) return std::unexpected(each_site.error());
+  asked.each_site = std::move(*each_site);
+  asked.is_default_campaign = scenario.has_default_campaign && !asked.runs && !asked.seed && !asked.seconds &&
+                              !asked.each_site.is_wanted;
+  if (!asked.is_default_campaign) return asked;
+  asked.campaign.run_count = kDefaultCampaignRuns;
+  asked.campaign.stops_at_violation = !asked.goes_on;
+  return asked;
+}
 
 /// Parses I/N. Shard 0 is shard N, so that jobs may count from 0 or from 1.
 std::optional<Shard> parse_shard(std::string_view text) {
@@ -159,8 +179,12 @@ class Campaign {
 
   void run_seeds(const RunnerSource& source, const CampaignSettings& settings) {
     bar_.emplace(Extent{settings.run_count, time_});
+    bar_->show(0, progress_words(report_.sum));
     run_campaign(with_sampled_seeds(source), settings, [&](const RunResult& result) {
       account(result, {});
+      // A terminal has the bar.
+      if (asked_.is_default_campaign && !result.violation && isatty(STDERR_FILENO) != 1)
+        fmt::print(stderr, "  {} of {} seeds done\n", report_.sum.runs, settings.run_count);
       bar_->show(report_.sum.runs, progress_words(report_.sum));
     });
   }
@@ -328,7 +352,14 @@ bool write_results(const Subject& subject, const AskedToRun& asked,
 ExitCode run(const Subject& subject, const AskedToRun& asked) {
   const auto scenarios = read_all(subject, asked.paths);
   if (!scenarios) return kDamaged;
+  std::vector<AskedToRun> requests;
   for (const ScenarioFile& scenario : *scenarios) {
+    auto request = request_for(asked, scenario);
+    if (!request) {
+      complain(request.error());
+      return kUsage;
+    }
+    requests.push_back(std::move(*request));
     if (const std::string error = sites_complaint(scenario); asked.each_site.is_wanted && !error.empty()) {
       complain(error);
       return kDamaged;
@@ -349,16 +380,16 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
           std::chrono::duration<double>(*asked.seconds) - (Clock::now() - begin);
       time = std::chrono::duration_cast<std::chrono::nanoseconds>(left / (scenarios->size() - i));
     }
-    Campaign campaign(asked, (*scenarios)[i], time);
+    Campaign campaign(requests[i], (*scenarios)[i], time);
     CampaignReport& report = reports.emplace_back(campaign.run());
     has_written_all = campaign.write_report(report.invocation) && has_written_all;
     marks.add(report.sum.marks);
     if (!(*scenarios)[i].has_marks) report.sum.marks = MarkSum(std::vector<MarkSum::Line>{});
-    if (report.was_interrupted && asked.each_site.is_wanted)
+    if (report.was_interrupted && requests[i].each_site.is_wanted)
       fmt::print(asked.out, "interrupted before all sites were struck\n");
     else if (report.was_interrupted)
       fmt::print(asked.out, "interrupted before all {} runs were made\n",
-                 own_seeds(asked, (*scenarios)[i]).run_count);
+                 own_seeds(requests[i], (*scenarios)[i]).run_count);
     fmt::print(asked.out, "{}", summary_text(report.invocation.scenario, report.sum, report.cost));
     if (!report.incomplete.empty())
       fmt::print(asked.out, "UNKNOWN   {}: {}\n", report.invocation.scenario, report.incomplete);
@@ -375,7 +406,7 @@ std::vector<Option> results_options(AskedToRun& asked) {
        .about = "start no more runs after a violation",
        .place = &asked.campaign.stops_at_violation},
       {.name = "--keep-going",
-       .about = "continue after a violation (the default)",
+       .about = "continue after a violation (the default, unless the number of seeds is left to `run`)",
        .place = &asked.goes_on,
        .excludes = "--stop"},
       {.name = "--minimize",
@@ -409,10 +440,17 @@ Verb run_verb(const Subject& subject, const std::string& program) {
        .about = "scenario files (*.textproto), or directories to search for them",
        .place = &asked->paths,
        .need = Option::Need::MustBeThere},
-      seed_option(asked->campaign.first_seed, "first seed (default 1)"),
+      {.name = "--seed",
+       .about = "first seed (default 1)",
+       .place =
+           Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->seed, 0,
+                                                                std::numeric_limits<std::uint64_t>::max()}},
       oracles_off_option(asked->campaign.oracles_off, subject),
       {.name = "--runs",
-       .about = "number of consecutive seeds per scenario (default 1); a maximum if --seconds is given",
+       .about = fmt::format(
+           "number of consecutive seeds per scenario; a maximum if --seconds is given (default 1; for real "
+           "programs without --seed or a fault at sites, {} or until the first violation)",
+           kDefaultCampaignRuns),
        .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->runs, 1, kCountMax}},
       {.name = "--seconds",
        .about = "start no more runs after this many wall-clock seconds, shared among all scenarios, and "
@@ -444,6 +482,7 @@ Verb run_verb(const Subject& subject, const std::string& program) {
   return {"run", "run many seeds of one or more scenarios and summarise the results", std::move(options),
           [&subject, asked] {
             if (asked->json_out == "-" || asked->junit_out == "-") asked->out = stderr;
+            asked->campaign.first_seed = asked->seed.value_or(1);
             asked->campaign.run_count = asked->runs.value_or(asked->seconds ? kCountMax : 1);
             return run(subject, *asked);
           }};

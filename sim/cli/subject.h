@@ -3,6 +3,7 @@
 // of words and functions; sim/pawl/main.cc hands in pawl's.
 
 #include <chrono>
+#include <cstdint>
 #include <expected>
 #include <functional>
 #include <optional>
@@ -15,6 +16,16 @@
 #include "sim/run/run.h"
 
 namespace pawl::sim {
+
+/// What `--each-site` and its options ask for. Members that are empty or 0 were not given.
+struct EachSiteRequest {
+  bool is_wanted = false;
+  /// Both are lists with commas.
+  std::string faults{};
+  std::string visits{};
+  std::uint32_t depth = 0;
+  std::string filter{};
+};
 
 /// A scenario file that was read and found sound. Copies share what stands in it.
 struct ScenarioFile {
@@ -37,6 +48,10 @@ struct ScenarioFile {
   bool has_core_files = false;
   /// Its runs take RunSettings::at_site, and it has text_for_file.
   bool has_sites = false;
+  /// What the scenario itself asks for.
+  EachSiteRequest each_site{};
+  /// Without any limit, `run` makes a small campaign of it, and not one run.
+  bool has_default_campaign = false;
 };
 
 /// A rule broken by the system's core alone: without hosts, disks, clients or faults that the simulator

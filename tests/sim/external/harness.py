@@ -27,9 +27,12 @@ class SimTest(unittest.TestCase):
         self.scratch.mkdir()
         self.environment = {**os.environ, "TMPDIR": str(self.scratch), "PAWL_SIM_CHECK_NAMES": "1"}
 
-    def sim(self, arguments, command=(), code=0, says="", **options):
-        """Checks the exit code and the output, and returns the output."""
-        result = subprocess.run([SIM, *shlex.split(arguments), *(["--", *command] if command else [])], text=True,
+    def sim(self, arguments, command=(), code=0, says="", one_seed=True, **options):
+        """Checks the exit code and the output, and returns the output. With `one_seed`, a bare `run` makes one run."""
+        words = shlex.split(arguments)
+        if one_seed and words[0] == "run" and not {"--runs", "--seed", "--seconds"} & set(words):
+            words[1:1] = "--runs", "1"
+        result = subprocess.run([SIM, *words, *(["--", *command] if command else [])], text=True,
                                 cwd=self.directory, env=self.environment, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, timeout=3000, **options)
         output = re.sub(r".*warning: this system refuses to turn off address.*\n", "", result.stdout)
