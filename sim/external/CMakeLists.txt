@@ -33,6 +33,12 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   add_sources(linux linux/machine machine machine_rows proc_files resource_limits scheduling system_files)
   add_sources(linux linux/code call_stacks cpuid_trap elf_file frame_rules function_names instructions loader
               random_sites relocation)
+  # Programs under test load it, so it takes none of this build's flags.
+  set(voidstar ${CMAKE_CURRENT_BINARY_DIR}/libvoidstar.so)
+  add_custom_command(OUTPUT ${voidstar} VERBATIM
+                     COMMAND ${CMAKE_C_COMPILER} -O1 -s -shared -fPIC -nostdlib -fno-stack-protector
+                             -Wl,-soname,libvoidstar.so,-z,max-page-size=4096 -o ${voidstar} host/voidstar.c
+                     DEPENDS host/voidstar.c WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   pawl_library(pawl_supervisor ${linux} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
 else()
   pawl_library(pawl_supervisor linux/unavailable.cc)
@@ -53,7 +59,11 @@ set(embedded_source ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc)
 add_custom_command(OUTPUT ${embedded_source} VERBATIM
                    COMMAND ${CMAKE_COMMAND} "-DFILES=${embedded}" -DOUTPUT=${embedded_source} -P base/embed_files.cmake
                    DEPENDS ${embedded} base/embed_files.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-pawl_library(pawl_sim_embedded ${embedded_source})
+set(voidstar_source ${CMAKE_CURRENT_BINARY_DIR}/voidstar_library.cc)
+add_custom_command(OUTPUT ${voidstar_source} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} -DLIBRARY=${voidstar} -DOUTPUT=${voidstar_source} -P host/embed_voidstar.cmake
+                   DEPENDS ${voidstar} host/embed_voidstar.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+pawl_library(pawl_sim_embedded ${embedded_source} ${voidstar_source})
 
 add_sources(rest host antithesis gap_list host host_machine host_record preparation running_command templates
             thread_choices)
