@@ -13,11 +13,18 @@ from typing import Any
 from client_loop import Client, Refused, serve
 
 FUNCTIONS = ("read", "write", "cas", "add", "generate", "enqueue", "dequeue")
-REQUEST_TIMEOUT = 408
+# Accepted for later, a timeout, and nginx's status for a request that its client gave up.
+UNDECIDED = (202, 408, 499)
+REDIRECTS_MAX = 5
 
 
 class NotConnected(Exception):
     pass
+
+
+def is_sent_on(method: str, status: int, is_other_host: bool) -> bool:
+    """Whether a redirect asks for the same request again. After a write, 302 and 303 may point to its result."""
+    return status in (301, 307, 308) or (status == 302 and is_other_host) or (status in (302, 303) and method == "GET")
 
 
 class Http(Client):
@@ -38,6 +45,18 @@ class Http(Client):
         # Other braces, such as those of a JSON body, stay as they are.
         request = re.sub(r"\{(\w+)\}", lambda name: str(fields.get(name[1], name[0])), template)
         method, address, *body = request.split(" ", 2)
+        status, text, location = self.exchange(method, address, "".join(body))
+        for _ in range(REDIRECTS_MAX):
+            target = urllib.parse.urlsplit(urllib.parse.urljoin(address, location))
+            is_other_host = target.netloc != urllib.parse.urlsplit(address).netloc
+            if not location or target.scheme != "http" or not is_sent_on(method, status, is_other_host):
+                break
+            address = target.geturl()
+            status, text, location = self.exchange(method, address, "".join(body))
+        return status, text
+
+    def exchange(self, method: str, address: str, body: str) -> tuple[int, str, str]:
+        """Returns the status, the body and the target of a redirect."""
         url = urllib.parse.urlsplit(address)
         headers = {name: value.strip() for name, value in (each.split(":", 1) for each in self.options.header)}
         connection = http.client.HTTPConnection(url.netloc)
@@ -46,9 +65,9 @@ class Http(Client):
                 connection.connect()
             except OSError as error:
                 raise NotConnected(error) from error
-            connection.request(method, url._replace(scheme="", netloc="").geturl(), "".join(body).encode(), headers)
+            connection.request(method, url._replace(scheme="", netloc="").geturl(), body.encode(), headers)
             response = connection.getresponse()
-            return response.status, response.read().decode(errors="replace")
+            return response.status, response.read().decode(errors="replace"), response.getheader("Location", "")
         finally:
             connection.close()
 
@@ -60,8 +79,8 @@ class Http(Client):
             return False
         if function in ("read", "dequeue") and status in (204, 404):
             return None
-        if not 200 <= status < 300:
-            is_certain = 400 <= status < 500 and status != REQUEST_TIMEOUT
+        if not 200 <= status < 300 or status in UNDECIDED:
+            is_certain = 400 <= status < 500 and status not in UNDECIDED
             raise (Refused if is_certain else RuntimeError)(f"status {status}: {text[:100]}")
         if name in ("set_read", "counter_read"):
             return json.loads(text)

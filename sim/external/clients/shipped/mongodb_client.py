@@ -24,9 +24,10 @@ class MongoDb(Client):
         options, concern = self.options, self.options.write_concern
         hosts = SERVERS if options.replica_set else [server]
         settings = {"replicaSet": options.replica_set} if options.replica_set else {}
+        journal = concern == "majority" if options.journal is None else options.journal
         self.database = pymongo.MongoClient(
             [f"{host}:{options.port}" for host in hosts], w=int(concern) if concern.isdigit() else concern,
-            journal=concern == "majority", retryWrites=False, retryReads=False, socketTimeoutMS=TIMEOUT * 600,
+            journal=journal, retryWrites=False, retryReads=False, socketTimeoutMS=TIMEOUT * 600,
             connectTimeoutMS=TIMEOUT * 300, serverSelectionTimeoutMS=TIMEOUT * 300, **settings).pawl
 
     def close(self) -> None:
@@ -36,9 +37,14 @@ class MongoDb(Client):
         return isinstance(error, pymongo.errors.ServerSelectionTimeoutError)
 
     def find(self, collection: str, query: dict[str, Any], level: str) -> list[Any]:
-        is_durable = self.options.replica_set and self.options.write_concern == "majority"
-        concern = pymongo.read_concern.ReadConcern(level if is_durable else "local")
-        return [each["v"] for each in self.database.get_collection(collection, read_concern=concern).find(query)]
+        concern = pymongo.read_concern.ReadConcern(level if self.options.replica_set else "local")
+        values = [each["v"] for each in self.database.get_collection(collection, read_concern=concern).find(query)]
+        if not self.options.replica_set:
+            # A single server has only local reads, which may show what a power cut undoes. This makes that durable.
+            durable = pymongo.WriteConcern(w="majority", j=True)
+            barriers = self.database.get_collection("barriers", write_concern=durable)
+            barriers.update_one({"_id": 0}, {"$inc": {"v": 1}}, upsert=True)
+        return values
 
     def register_read(self, key: int) -> Any:
         return next(iter(self.find("registers", {"_id": key}, "linearizable")), None)
@@ -66,4 +72,9 @@ class MongoDb(Client):
 parser = new_parser(__doc__, 27017)
 parser.add_argument("--replica-set", help="its name")
 parser.add_argument("--write-concern", default="majority", help="majority, or a number of members")
-serve(MongoDb(parser.parse_args()))
+parser.add_argument("--journal", action=argparse.BooleanOptionalAction,
+                    help="whether a write waits for the journal (default: only with majority)")
+arguments = parser.parse_args()
+if arguments.write_concern == "0":
+    parser.error("--write-concern 0 acknowledges no write, so none could be checked")
+serve(MongoDb(arguments))

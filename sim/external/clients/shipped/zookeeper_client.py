@@ -23,13 +23,16 @@ class ZooKeeper(Client):
         self.session.start()
         self.session.ensure_path("/set")
 
+    def catch_up(self) -> None:
+        """A read may be stale even after a sync, which needs no quorum. After a write of this session it cannot be."""
+        self.session.set("/set", b"")
+
     def close(self) -> None:
         self.session.stop()
         self.session.close()
 
     def register_read(self, key: int) -> Any:
-        # Without the sync a read may be stale.
-        self.session.sync("/")
+        self.catch_up()
         with contextlib.suppress(NoNodeError):
             return self.session.get(f"/{key}")[0].decode()
 
@@ -46,7 +49,7 @@ class ZooKeeper(Client):
         self.session.create(f"/set/{value}")
 
     def set_read(self) -> Any:
-        self.session.sync("/")
+        self.catch_up()
         return self.session.get_children("/set")
 
     def unique_ids_generate(self) -> Any:

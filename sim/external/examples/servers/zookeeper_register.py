@@ -13,11 +13,12 @@ from history import record
 client = KazooClient(f"{sys.argv[1]}:2181")
 client.start(timeout=60)
 client.retry(client.ensure_path, "/x")
+client.retry(client.ensure_path, "/barrier")
 
 
 def read() -> int | None:
-    # Without the sync a read may be stale.
-    client.sync_async("/x").get(timeout=1)
+    # A read may be stale even after a sync, which needs no quorum. After a write it cannot be.
+    client.set_async("/barrier", b"").get(timeout=1)
     data = client.get_async("/x").get(timeout=1)[0]
     return int(data) if data else None
 
