@@ -63,6 +63,7 @@ external_test(sim_variation_campaign variation_test.py campaign Slow)
 external_test(sim_cpython_campaign cpython_test.py campaign)
 # The step `servers` of ci/test runs the other classes, and popular_servers_test.py.
 external_test(sim_clients_test clients_test.py sim Quick)
+external_test(sim_client_claims_test client_claims_test.py sim)
 external_test(sim_verdicts_test verdicts_test.py sim Quick)
 external_test(sim_verdicts_campaign verdicts_test.py campaign Slow)
 external_test(sim_verdict_table_test verdict_table_test.py sim Quick)

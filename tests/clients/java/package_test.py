@@ -28,7 +28,7 @@ server {
   command: "pawld --id $INDEX --members 1=n1:7421,2=n2:7421,3=n3:7421 --grpc 0.0.0.0:7420 --rest 0.0.0.0:7424"
            " --insecure --force-bootstrap"
 }
-driver { command: "JAVA -cp CLASSES Billing n1:7424 n2:7424 n3:7424" count: 2 }
+driver { command: "JAVA -cp CLASSES Billing n1:7424 n2:7424 n3:7424" count: 2 endless: true }
 check { command: "/usr/bin/python3 check.py" files: "check.py" }
 span { warmup_ms: 3000 faults_ms: 20000 }
 fault { kind: CRASH every_ms { min: 1000 max: 2500 } }

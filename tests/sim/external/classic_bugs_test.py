@@ -64,7 +64,7 @@ def write_scenario(directory, name, bug):
         source = directory / source.stem
         if not source.exists():
             subprocess.run(["cc", "-g", "-Wall", "-Werror", "-o", source, SOURCES / name], check=True)
-    model = f'model: "{program.model}"' if program.model else ""
+    model = f'model: "{program.model}"' if program.model else "endless: true"
     (directory / "s.textproto").write_text(f"""title: "{name} {bug}"
         server {{ hosts: {json.dumps([f"n{n + 1}" for n in range(program.hosts)])}
                   command: {json.dumps(f"exec {interpreter} ./{source.name} {bug}")}

@@ -142,7 +142,7 @@ class Quick(ClientsTest):
                 ('driver { workload: "sett" client: "etcd" }', "no workload .*the workloads are: register"),
                 ('driver { workload: "set" }', "needs a client: a command, or one of .*redis"),
                 ('driver { client: "etcd" }', "name a workload"),
-                ('driver { command: "true" timeout_ms: 5 }', "do not apply beside a command"),
+                ('driver { command: "true" interval_ms: 5 }', "do not apply beside a command"),
                 ("driver { count: 2 }", "a workload and a client, or a command"),
                 (driver("set", "etcd", 'level: "serializable"'), "level applies only to list-append"),
                 (driver("list-append", "true", 'level: "strong"'), "no consistency model 'strong'"),

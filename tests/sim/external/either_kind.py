@@ -3,7 +3,8 @@
 Usage: either_kind.py node|server|client [AT_START [AT_CALL]]
 
 n0 holds the set, and other hosts forward their calls to it. The two statements run in each process of the set: at its
-start, and before each call. AT_CALL sees the call's function in `f`, and may set `answer` to "refuse" or "ignore".
+start, and before each call. AT_CALL sees the call's function in `f`, and may set `answer` to "refuse", "ignore" or
+"stale", which hides the elements from a read. The function `generate` makes a unique ID.
 """
 
 import json
@@ -35,6 +36,8 @@ def treatment_of(function):
 
 
 def serve(function, element):
+    if function == "generate":
+        return os.urandom(8).hex()
     if function == "read":
         return elements
     try:
@@ -54,10 +57,12 @@ def run_node():
         treatment = "init" if body["type"] == "init" else treatment_of(body["type"])
         if treatment == "refuse":
             reply.update(type="error", code=11)
-        elif treatment == "serve" and host != "n0":
+        elif treatment == "stale":
+            reply["value"] = []
+        elif treatment == "serve" and host != "n0" and body["type"] != "generate":
             client, reply = "n0", {**body, "client": client}
         elif treatment == "serve":
-            reply["value"] = serve(body["type"], body.get("element"))
+            reply["id"] = reply["value"] = serve(body["type"], body.get("element"))
         if treatment != "ignore":
             print(json.dumps({"src": host, "dest": client, "body": reply}), flush=True)
 
@@ -80,8 +85,10 @@ def run_server():
         except (OSError, ValueError):
             continue
         treatment = treatment_of(call["f"])
-        if treatment == "serve":
-            reply = ask("n0", line) if host != "n0" else {"type": "ok", "value": serve(call["f"], call.get("value"))}
+        if treatment == "serve" and host != "n0" and call["f"] != "generate":
+            reply = ask("n0", line)
+        elif treatment in ("serve", "stale"):
+            reply = {"type": "ok", "value": serve(call["f"], call.get("value")) if treatment == "serve" else []}
         else:
             reply = {"type": "fail" if treatment == "refuse" else "unknown"}
         try:

@@ -70,7 +70,7 @@ def prepare(bug, directory, servers):
     shutil.copytree(EXAMPLES / "servers", directory, dirs_exist_ok=True)
     scenario = directory / f"known-bugs/{name}.textproto"
     # The lengths, disks and faults of these files were chosen for their bugs.
-    text = re.sub(r"(?m)^(span|disk|fault) .*\n", "", scenario.read_text())
+    text = re.sub(r"(?m)^(span|disk|fault|each_site:|site_filter:) .*\n", "", scenario.read_text())
     if workload:
         text = re.sub(r"(?m)^driver .*", f"driver {{ {workload} interval_ms: 150 }}", text)
     scenario.write_text(text)

@@ -116,7 +116,7 @@ while True:
         print('after EIO', os.pread(file, 3, 0), *(attempt(os.fsync, it) for it in (file, other, other))); break"""
         trace = self.replay(server(f"while {python(retry)}; do :; done & exec {LISTEN}"),
                             block("driver", python("import socket, time\nwhile True: time.sleep(1); "
-                                                   "socket.socket().connect_ex(('db', 80))")),
+                                                   "socket.socket().connect_ex(('db', 80))"), "endless: true"),
                             fault("FAILED_DISK", 40), faults_ms=6000, warmup_ms=100)
         self.assertEqual({"b'old' None EIO None", "b'new' None EIO None", "b'new' EIO EIO EIO"},
                          set(re.findall("after EIO (.*)", trace)))

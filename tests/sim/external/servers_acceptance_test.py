@@ -62,7 +62,7 @@ class Repeats(Examples):
                       command: "pawld --resp 0.0.0.0:7422 --tls-ca certs/ca.crt --insecure --force-bootstrap"
                                " --tls-cert certs/node-1.crt --tls-key certs/node-1.key" }}
             driver {{ command: "while sleep 0.3; do redis-cli --tls --cacert certs/ca.crt -h n1 -p 7422 incr x; done"
-                      files: "certs" }}
+                      files: "certs" endless: true }}
             fault {{ kind: CRASH aim: NOW every_ms {{ min: 900 max: 1200 }} lasts_ms {{ min: 10 max: 50 }} }}""", 2)
         self.sim("replay s.textproto --seed 3 --no-evidence", says=r"c1 log: 3\n")
 

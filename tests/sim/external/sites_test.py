@@ -66,8 +66,8 @@ int main(int count, char** words) {
 }
 """
 REQUEST = "read -t 1 < /dev/tcp/db/80"
-DRIVER = f"""driver {{ command: "exec bash -c 'while sleep 0.2; do {REQUEST}; done'" }}"""
-BUSY_DRIVER = f"""driver {{ command: "exec bash -c 'while :; do {REQUEST}; done'" }}"""
+DRIVER = f"""driver {{ command: "exec bash -c 'while sleep 0.2; do {REQUEST}; done'" endless: true }}"""
+BUSY_DRIVER = f"""driver {{ command: "exec bash -c 'while :; do {REQUEST}; done'" endless: true }}"""
 CLEAN = " 0 violations, 0 unknown"
 
 
@@ -271,7 +271,7 @@ class Slow(Sites):
         if not shutil.which("sqlite3"):
             self.skipTest("needs sqlite3")
         command = re.search("next: pawl-sim (.*)", self.sim("init migration"))[1]
-        self.sim(f"{command} --stop", code=1, says="no such table: users")
+        self.sim(f"{command} --stop", code=1, says="no such table: users", one_seed=False)
         script = self.directory / "migrate.sql"
         script.write_text(f"begin;\n{script.read_text()}commit;\n")
         self.sim(f"{command} --site-faults all", says=CLEAN)

@@ -28,6 +28,8 @@ class Case:
     faults: str = ""
     hosts: int = 1
     command: str = "replay"
+    # Of a node, and of a server. None leaves that kind out.
+    workloads: tuple = ("g-set", "set")
 
 
 def fault(kind, every, lasts, more=""):
@@ -43,6 +45,17 @@ def after_disk_error(action):
     return f"def on_disk_error(error): {action}"
 
 
+def writes(*pieces):
+    """Writes each piece to the file of the assertions, with a call of its own."""
+    return ("out = os.open(os.environ['ANTITHESIS_SDK_LOCAL_OUTPUT'], os.O_WRONLY)\n"
+            f"for it in {pieces}: os.write(out, it)")
+
+
+def assertion(holds, details=b"{}"):
+    return (b'{"antithesis_assert": {"hit": true, "must_hit": true, "assert_type": "always", "message": "M",'
+            b' "condition": %s, "details": %s}}' % (json.dumps(holds).encode(), details))
+
+
 def hint(**fields):
     return f"log({'pawl: ' + json.dumps(fields)!r})"
 
@@ -50,6 +63,16 @@ def hint(**fields):
 CRASHES, FULL_DISK = fault("CRASH", 200, 20, "aim: NOW"), fault("FULL_DISK", 10, 2000)
 FAILED_DISK = fault("FAILED_DISK", 1, 3000)
 KILL_N1 = fault("KILL_PROCESS", 400, 150, 'aim: NOW hosts: "n1"')
+IDS = ("unique-ids", "unique-ids")
+NIL = "panic: runtime error: invalid memory address or nil pointer dereference"
+# As each SDK finds the library and calls it.
+VOIDSTAR = f"""import ctypes
+path = '/usr/lib/libvoidstar.so'
+assert os.access(path, os.R_OK) and os.path.isfile(path) and os.lstat(path).st_size
+library = ctypes.CDLL(path)
+library.init_coverage_module(9, b'symbols'), library.notify_coverage(1)
+assert library.fuzz_get_random() != library.fuzz_get_random()
+library.fuzz_json_data({assertion(False)} + b'beyond its size', {len(assertion(False))}), library.fuzz_flush()"""
 
 QUICK = (
     Case("a sound program survives power cuts", PASS, "(?s)n0 DIES.*run passed", faults=CRASHES),
@@ -64,8 +87,11 @@ QUICK = (
          at_call="if again and f == 'add': answer = 'refuse'", faults=once("CRASH")),
     Case("a member rejoins slowly", PASS, "run passed", faults=KILL_N1, hosts=2,
          at_call="if again and time.monotonic() < began + 28: answer = 'refuse'"),
-    Case("a member never rejoins", VIOLATION, "final reads fail: n1 served none for 30 s", faults=KILL_N1, hosts=2,
-         at_call="if again: answer = 'refuse'"),
+    Case("a member never rejoins", VIOLATION, r"serves-again .*n1 served before the faults, but all \d+ calls to it",
+         at_call="if again: answer = 'refuse'", faults=KILL_N1, hosts=2, workloads=IDS),
+    Case("a nil dereference after a disk error", VIOLATION, "crash .*n0 has a runtime's report of a memory fault",
+         after_disk_error(f"log({NIL!r}); os._exit(2)"), faults=FAILED_DISK),
+    Case("an assertion through the library", VIOLATION, 'n0 failed the assertion "M"', VOIDSTAR),
     Case("a failed assertion", VIOLATION, 'assertion .*n0 failed the assertion "M"',
          at_call="asserts(assert_type='always', condition=False)"),
     Case("a fault at a site", VIOLATION, r"(?s)is lost.*n0 got crash@\S+ before the write of journal.*--at-site crash@",
@@ -124,6 +150,89 @@ SLOW = (
     Case("a fault that aims at sites", PASS, r"(?s)n0 gets kill-process@\S+.*run passed",
          faults=fault("KILL_PROCESS", 50, 10, 'aim_at: "site"')),
     Case("a site that is never passed", UNKNOWN, "crash@00000001 never struck", command="run --at-site crash@00000001"),
+    # Members.
+    Case("a replica never rejoins", VIOLATION, "serves-again .*n1 served before the faults", faults=KILL_N1, hosts=2,
+         at_call="if again: answer = 'refuse'"),
+    Case("a replica never serves", VIOLATION, "final reads fail: n1 served none for 30 s", hosts=2,
+         at_call="if host == 'n1': answer = 'refuse'"),
+    *(Case(f"a passive member may {answer}", PASS, "run passed", at_call=f"if again: answer = '{answer}'", hosts=2,
+           faults=f'{KILL_N1} may_stay_passive: "{name}"', workloads=workloads)
+      for answer, name, workloads in (("refuse", "n1", IDS), ("ignore", "*", ("g-set", "set")))),
+    Case("another member may stay passive", VIOLATION, "n1 served before", at_call="if again: answer = 'refuse'",
+         faults=KILL_N1 + 'may_stay_passive: "n0"', hosts=2, workloads=IDS),
+    Case("all members stay passive", VIOLATION, "serves-again", at_call="if again: answer = 'refuse'",
+         faults=once("CRASH") + 'may_stay_passive: "*"'),
+    Case("an unknown passive member", 65, 'may_stay_passive: .*"n7"', faults='may_stay_passive: "n7"'),
+    Case("a demoted member takes no writes", PASS, "run passed", faults=KILL_N1, hosts=2,
+         at_call="if again and f == 'add': answer = 'refuse'"),
+    Case("the only active member hands over", PASS, "run passed", faults=KILL_N1, hosts=2, workloads=IDS,
+         at_call="if again or host == 'n0' and time.monotonic() < began + 1: answer = 'refuse'"),
+    Case("it hands over and falls silent", VIOLATION, "n1 served before", faults=KILL_N1, hosts=2, workloads=IDS,
+         at_call="if again or host == 'n0' and time.monotonic() < began + 1: answer = 'ignore' if again else 'refuse'"),
+    Case("a member that has never served may refuse", PASS, "run passed", hosts=2, workloads=IDS,
+         at_call="if host == 'n1': answer = 'refuse'"),
+    Case("a client's own error is no answer", VIOLATION, "a node is silent: n1", hosts=2, workloads=IDS,
+         at_call="if host == 'n1': answer = 'ignore'"),
+    Case("a removed member", PASS, r"(?s)n1 was killed by SIGTERM(?!.*n1 runs).*run passed", hosts=2,
+         faults='action { host: "n1" at_ms: 100 removes: "n1" }', workloads=(None, "set")),
+    Case("a removed member exits by itself", PASS, "(?s)n1 exited with status 1.*run passed", hosts=2,
+         at_call="if host == 'n1' and time.monotonic() > began + 0.8: sys.exit(1)", workloads=(None, "set"),
+         faults='action { command: "true" removes: "n1" } check { command: "true" }'),
+    # Waiting times.
+    *(Case(f"a replica converges after {seconds} s {faults}", code, says, faults=faults, hosts=2,
+           at_call=f"if host == 'n1' and f == 'read' and time.monotonic() < began + {seconds}: answer = 'stale'")
+      for seconds, faults, code, says in ((28, "", PASS, "run passed"), (40, "", VIOLATION, "is lost"),
+                                          (40, "timeout_ms: 4500", PASS, "run passed"))),
+    Case("each final read is in time, but not all together", VIOLATION, "reads at the end were not answered", hosts=6,
+         at_call="now = time.monotonic()\nif host != 'n0' and began + 9 < now < globals().setdefault('t', now) + 25:"
+                 " answer = 'refuse'", workloads=("g-set", None)),
+    Case("the time for recovery is below a request's timeout", PASS, "run passed",
+         faults=once("CRASH") + "timeout_ms: 100", workloads=("g-set", None),
+         at_call="if again and time.monotonic() < began + 0.5: answer = 'ignore'"),
+    # Reports of runtimes, and named lines.
+    *(Case(report, VIOLATION, f"crash .*n0 has a runtime's report of {what}", at_call=f"log({report!r})")
+      for report, what in (("[signal SIGSEGV: segmentation violation code=0x1 addr=0x0 pc=0x4]", "a memory fault"),
+                           ("fatal error: all goroutines are asleep - deadlock!", "a deadlock"),
+                           ("#  SIGSEGV (0xb) at pc=0x7f, pid=7, tid=8", "a memory fault"),
+                           ("free(): double free detected in tcache 2", "a memory fault"),
+                           ("fatal runtime error: stack overflow", "a stack overflow"))),
+    Case("lines that resemble those", PASS, "run passed", f"log('recovered from {NIL}'); log('panic: disk is full')"),
+    Case("a named line", VIOLATION, 'assertion .*n0 printed "BUG:", which fail_on_log names: at 7: BUG: index',
+         at_call="log('at 7: BUG: index')", faults='fail_on_log: ["never", "BUG:"]'),
+    Case("another line", PASS, "run passed", at_call="log('DEBUG')", faults='fail_on_log: "BUG:"'),
+    # Assertions, as the SDKs write them.
+    *(Case(name, VIOLATION, f'n0 failed the assertion "M"{says}', writes(*pieces)) for name, says, *pieces in (
+        ("two threads write lines in two calls each", "", assertion(True), assertion(False), b"\n", b"\n"),
+        ("no line feed", "", assertion(False)),
+        ("a buffer ends inside a message", "", assertion(True) + b"\n" + assertion(False)[:50], assertion(False)[50:]),
+        ("NaN", ': {"a":"NaN","b":."-Infinity","-nan","inf".}',
+         assertion(False, b'{"a": NaN, "b": [-Infinity, -nan, inf]}')),
+        ("odd strings", ": .*}{", assertion(False, b'{"a": "}{\n\xff", "b": "\\ud800", "c": "\\""}')))),
+    Case("two processes interleave", VIOLATION, 'n0 failed the assertion "M"',
+         writes(assertion(False)[:50]) + f"\nif not os.fork(): os.write(out, {assertion(True)}); os._exit(0)"
+         f"\nos.wait(); os.write(out, {assertion(False)[50:]})"),
+    Case("the rest of a message never arrives", UNKNOWN, "n0 left an unfinished message",
+         writes(assertion(False)[:50])),
+    Case("a line that is no message", 65, "is not JSON", writes(b"hello\n")),
+    # Campaigns.
+    Case("one kind of call is almost never answered", UNKNOWN, r"only \d of \d+ add calls were answered",
+         at_call="if f == 'add' and elements and time.monotonic() < began + 15.3: answer = 'refuse'",
+         command="run --time-limit 15"),
+    Case("a pass says what it rests on", PASS, faults=CRASHES, command="run",
+         says=r"checked \d+ calls \(\d+ add, \d+ read\) under \d faults \(\d crash\)\n"),
+    Case("restarts are counted", PASS, r"; \d restarts? \(\d of n0\) after a server's own exit", command="run",
+         faults=FAILED_DISK),
+    Case("no fault strikes", PASS, "WARNING .*no fault struck", faults=fault("PAUSE", 9000, 1) + "faults_min: 0",
+         command="run"),
+    Case("a scenario asks for each site", VIOLATION, r"(?s)is lost.*--at-site crash@", "syncs = False", command="run",
+         faults='each_site: true site_faults: "crash" site_visits: "last" site_filter: "write of"'),
+    Case("an option overrides that", PASS, "runs for 1 sites", "syncs = False",
+         command="run --site-faults kill-process",
+         faults='each_site: true site_faults: "crash" site_visits: "last" site_filter: "write of"'),
+    *(Case(faults, 65, says, faults=faults) for faults, says in (
+        ('each_site: true site_faults: "fire"', "site_faults: .*no fault 'fire'"),
+        ("each_site: true site_depth: 3", "site_depth must be 1 or 2"), ("site_depth: 2", "require `each_site: true`"),
+        ('fail_on_log: ""', "fail_on_log: give a part of one line"))),
     Case("no faults", PASS, "WARNING .*the scenario has no faults", command="run"),
     Case("mostly unavailable", PASS, r"WARNING .*unavailable for \d\d %", command="run --time-limit 5",
          faults=fault("PAUSE", 300, 2000)),
@@ -134,20 +243,23 @@ class Table(SimTest):
     def write_scenario(self, kind, case):
         command = [*PYTHON, PROGRAM, kind, case.at_start, case.at_call]
         if kind == "node":
-            programs = (f'workload: "g-set" command: {json.dumps(command)} nodes: {case.hosts}\n'
+            programs = (f'workload: "{case.workloads[0]}" command: {json.dumps(command)} nodes: {case.hosts}\n'
                         'clients { script: "mixed" count: 2 think_us { min: 0 max: 200000 } }\n'
                         'knob { name: "request_timeout_ms" min: 2000 max: 2000 }')
         else:
             hosts, client = [f"n{it}" for it in range(case.hosts)], shlex.join([*PYTHON, PROGRAM, "client"])
             programs = (f'server {{ hosts: {hosts} command: {json.dumps("exec " + shlex.join(command))} }}\n'
-                        f'driver {{ workload: "set" client: {json.dumps("exec " + client)} count: {case.hosts} }}')
+                        f'driver {{ workload: "{case.workloads[1]}" client: {json.dumps("exec " + client)}'
+                        f' count: {case.hosts} }}')
         recovery = "" if "timeout_ms" in case.faults else "timeout_ms: 400"
         (self.directory / "s.textproto").write_text(
             f'title: "t" span {{ warmup_ms: 400 faults_ms: 600 }} {recovery}\n{programs}\n{case.faults}')
 
     def check(self, cases):
         for case in cases:
-            for kind in ("node", "server"):
+            for kind, workload in zip(("node", "server"), case.workloads):
+                if workload is None:
+                    continue
                 with self.subTest(case.name, kind=kind):
                     self.write_scenario(kind, case)
                     verb, _, flags = case.command.partition(" ")
@@ -163,6 +275,34 @@ class Quick(Table):
 class Slow(Table):
     def test_verdicts(self):
         self.check(SLOW)
+
+    def test_a_bare_run_is_a_small_campaign(self):
+        for kind in ("node", "server"):
+            with self.subTest(kind):
+                bare = "run s.textproto --no-evidence --oracles-off deterministic"
+                self.write_scenario(kind, Case("", PASS, "", workloads=IDS))
+                self.sim(bare, says="(?s)  1 of 16 seeds done.* 16 runs, 0 violations", one_seed=False)
+                self.sim(f"{bare} --seed 3", says=" 1 runs, .* seed 3,")
+                self.write_scenario(kind, Case("", PASS, "", "sys.stdin.readline(); sys.exit(3)"))
+                self.sim(bare, code=VIOLATION, says=" 1 runs, 1 violations", one_seed=False)
+                self.sim(f"{bare} --keep-going", code=VIOLATION, says=" 16 runs, 16 violations", one_seed=False)
+
+    def test_result_files_carry_the_warnings(self):
+        for kind in ("node", "server"):
+            with self.subTest(kind):
+                self.write_scenario(kind, Case("", PASS, ""))
+                scenario = self.directory / "s.textproto"
+                mark = "# The choices at the end reproduce exactly one run, which violated `crash`:\n"
+                scenario.write_text(mark + scenario.read_text())
+                self.sim("run s.textproto --json run.json --junit run.xml --oracles-off deterministic")
+                self.sim("merge run.json --json merged.json --junit merged.xml", says="WARNING .*no longer reproduces")
+                for name in ("run", "merged"):
+                    [campaign] = json.loads((self.directory / f"{name}.json").read_text())["campaigns"]
+                    report = (self.directory / f"{name}.xml").read_text()
+                    self.assertRegex(" ".join(campaign["warnings"]), "no longer reproduces .* has no faults")
+                    self.assertRegex(campaign["checked"], r"checked \d+ calls")
+                    for text in (campaign["checked"], *campaign["warnings"]):
+                        self.assertIn(text, report)
 
     def test_evidence(self):
         for kind in ("node", "server"):

@@ -5,13 +5,14 @@ Usage: verdicts_test.py PAWL_SIM [TEST...]
 
 import json
 import re
+import shlex
 import shutil
 import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 
-from harness import main  # noqa: E402
+from harness import HERE, PYTHON, main  # noqa: E402
 from servers_test import CRASHES, ServerTest, block, driver, program, python, register, server  # noqa: E402
 
 # It answers each request with what REPLY makes of it. None is no answer.
@@ -30,15 +31,30 @@ CLIENT = """
 import itertools, json, os, socket, time
 def note(kind, f): print(json.dumps({'type': kind, 'f': f, 'value': [1, 2] if f == 'cas' else 1}),
                          file=open(os.environ['PAWL_HISTORY'], 'a')) if HAS_HISTORY else None
+HOSTS = 'db', 'n2'
 for turn in itertools.count():
     f = FUNCTION
     time.sleep(0.1); note('invoke', f)
     try:
-        link = socket.create_connection(('db', 80), TIMEOUT); link.send(f.encode())
+        link = socket.create_connection((SERVER, 80), TIMEOUT); link.send(f.encode())
         note(link.recv(9).decode() or 'info', f)
     except OSError: note('info', f)
 """
 ONE_CRASH = "fault { kind: CRASH aim: NOW every_ms { min: 300 max: 300 } lasts_ms { min: 5000 max: 5000 } }"
+# A lock or a bank, which refuses every condition in the first SECONDS after a restart.
+CONDITIONS = """
+import json, os, socket, time
+start, began, owner = int(os.environ['PAWL_START']), time.monotonic(), None
+listener = socket.create_server(('', 80))
+for token in range(start * 10 ** 6, 10 ** 9):
+    link = listener.accept()[0]
+    call = json.loads(link.makefile().readline() or '{"f": "none"}')
+    is_met = start == 1 or time.monotonic() > began + SECONDS
+    if call['f'] == 'acquire' and (is_met := is_met and not owner): owner = call['owner']
+    if call['f'] == 'release' and owner == call['owner']: owner = None
+    value = {'acquire': token if is_met else None, 'transfer': is_met, 'read': [20] * 5}.get(call['f'])
+    link.send(json.dumps({'type': 'ok', 'value': value}).encode() + b'\\n')
+"""
 CRASHER = """
 #include <pthread.h>
 #include <unistd.h>
@@ -52,10 +68,20 @@ def answering(reply):
     return server(python(SERVER.replace("REPLY", reply)))
 
 
-def calling(function="'read'", timeout=0.3, has_history=True):
-    code = CLIENT.replace("FUNCTION", function).replace("TIMEOUT", str(timeout))
-    model = 'model: "register --init 1"' if has_history else ""
+def calling(function="'read'", timeout=0.3, has_history=True, host="HOSTS[0]"):
+    code = CLIENT.replace("FUNCTION", function).replace("TIMEOUT", str(timeout)).replace("SERVER", host)
+    model = 'model: "register --init 1"' if has_history else "endless: true"
     return block("driver", python(code.replace("HAS_HISTORY", str(has_history))), model)
+
+
+def workload(name, more=""):
+    client = f"exec {shlex.join(PYTHON)} {HERE}/either_kind.py client"
+    return f'driver {{ workload: "{name}" client: {json.dumps(client)} count: 1 {more} }}'
+
+
+def suite(seconds, status, more=""):
+    """A test suite that gives its verdict at its end."""
+    return driver(f"import os, time; time.sleep({seconds}); os._exit({status})", more)
 
 
 def beside_server(command, more=""):
@@ -78,6 +104,10 @@ class Quick(Verdicts):
         self.expect(([answering("None if again else 'ok'"), calling(), ONE_CRASH], 1,
                      r"serves-again .*read succeeded before, but all \d+ tries in the 4000 ms after the faults"),
                     ([answering("'ok'"), calling(), ONE_CRASH], 0, "run passed"))
+
+    def test_a_test_suite_runs_to_its_end(self):
+        self.expect(([server(), suite(40, 1)], 1, "exit-status .*c1 exited with status 1"),
+                    ([server(), suite(99, 0)], 2, "c1 was cut short 90000 ms .*`timeout_ms`, or `endless: true`"))
 
     def test_a_run_without_evidence_goes_on_after_the_faults(self):
         for what, refused, function, warmup_ms in (
@@ -125,8 +155,69 @@ class Slow(Verdicts):
             ([answering("None if again else 'ok'"), calling(has_history=False), ONE_CRASH], 1,
              "serves-again .*no server has sent a driver anything since the last restart"),
             ([answering("'ok'"), calling(has_history=False), ONE_CRASH], 0, "run passed"),
-            ([server(), driver("import time; time.sleep(999)"), ONE_CRASH], 2, "c1 sent nothing after the last"),
+            ([server(), driver("import time; time.sleep(999)", "endless: true"), ONE_CRASH], 2,
+             "c1 sent nothing after the last"),
             ([answering("None if again else 'ok'"), driver("import time; time.sleep(0.8)"), ONE_CRASH], 0, "passed"))
+
+    def test_how_drivers_end(self):
+        check = block("check", "true")
+        interrupted = driver("import os, signal; signal.signal(15, lambda *_: os._exit(2)); signal.pause()")
+        self.expect(([server(), suite(80, 0)], 0, "run passed"),
+                    ([server(), suite(99, 1, "timeout_ms: 100000")], 1, "c1 exited with status 1"),
+                    ([server(), suite(9, 1, "endless: true")], 0, "c1 was killed by SIGTERM"),
+                    ([server(), suite(40, 1), check], 1, "exit-status .*c1 exited"),
+                    ([server(), interrupted], 2, "c1 was cut short"),
+                    ([server(), interrupted, check], 1, "c1 exited with status 2"),
+                    ([server(), suite(9, 0, "timeout_ms: 0")], 65, "timeout_ms must be at least 1"),
+                    ([server(), suite(9, 0, "endless: true timeout_ms: 9")], 65, "does not apply beside endless"),
+                    ([server(), workload("set", "endless: true")], 65, "endless applies only to a command"))
+        self.scenario(server(), suite(99, 0), check)
+        self.sim("run s.textproto", says="(?s)1 exit code .1 of check.*WARNING .*c1 was stopped before its end")
+
+    def test_conditions_are_met_again(self):
+        def after(seconds):
+            return server(python(CONDITIONS.replace("SECONDS", str(seconds))))
+        for name, function in (("lock", "acquire"), ("bank", "transfer")):
+            self.expect(([after(20), workload(name), ONE_CRASH], 0, "run passed"),
+                        ([after(40), workload(name), ONE_CRASH], 1,
+                         f"serves-again .*{function} succeeded before, but none"),
+                        ([after(40), workload(name, "final_timeout_ms: 50000"), ONE_CRASH], 0, "run passed"))
+
+    def test_a_lock_in_a_drivers_own_history(self):
+        refusing = answering("'fail' if again or request == 'acquire' and len(links) > 1 else 'ok'")
+        for function, code, says in (("'acquire'", 0, "run passed"),
+                                     ("'release' if turn == 1 else 'acquire'", 1, "acquire succeeded .* but none")):
+            client = calling(function).replace("register --init 1", "mutex")
+            self.expect(([refusing, client, ONE_CRASH], code, says))
+
+    def test_members_behind_a_drivers_own_history(self):
+        def both(reply):
+            return answering(reply).replace('hosts: "db"', 'hosts: ["db", "n2"]')
+        crash = ONE_CRASH.replace("CRASH", 'CRASH hosts: "n2"')
+        for reply, host, function, code, says in (
+                ("'fail' if again else 'ok'", "HOSTS[turn % 2]", "'read'", 1, "n2 served before the faults"),
+                ("'fail' if again else 'ok'", "HOSTS[turn % 2 * (turn < 40)]", "'read'", 0, "run passed"),
+                ("'fail' if again and request == 'write' else 'ok'", "HOSTS[turn % 2]",
+                 "['read', 'write'][turn // 2 % 2]", 0, "run passed")):
+            self.expect(([both(reply), calling(function, host=host), crash], code, says))
+
+    def test_no_exit_excuses_a_memory_fault(self):
+        nil = "echo 'panic: runtime error: invalid memory address or nil pointer dereference'"
+        once = f"test $PAWL_START != 1 || {{ FAULT; }}; exec {program('serve')}"
+        full = "fault { kind: FULL_DISK every_ms { min: 1 max: 1 } lasts_ms { min: 300 max: 300 } }"
+
+        def action(fault):
+            command = f"echo > new || {{ {fault}; }}"
+            return [server(), suite(1, 0), full, f'action {{ host: "db" at_ms: 100 command: {json.dumps(command)} }}']
+        self.expect(([server(once.replace("FAULT", f"{nil}; exit 2"), "restart_ms: 9"), driver()], 1, "a memory fault"),
+                    ([server(once.replace("FAULT", "exit 2"), "restart_ms: 9"), driver()], 0, "run passed"),
+                    (action(f"{nil}; exit 2"), 1, "crash .*db has a runtime's report"),
+                    (action("kill -SEGV $$"), 1, "crash .*SIGSEGV"),
+                    (action("exit 2"), 0, "(?s)the action exited with status 2 after a fault.*run passed"),
+                    ([beside_server(f"{nil}; sh -c 'kill -ABRT $$'", 'may_crash: ["sh", "dash"]'), suite(2, 0)], 0,
+                     "run passed"),
+                    ([beside_server(nil, 'may_crash: "worker"'), suite(2, 0)], 1, "db has a runtime's report"),
+                    ([server(), driver(), block("check", nil)], 0, "run passed"))
 
     def test_a_refused_compare_and_set_is_an_answer(self):
         client = calling("'cas' if turn else 'read'")
@@ -170,7 +261,7 @@ class Slow(Verdicts):
     def test_short_faults_need_no_warning(self):
         paused = "fault { kind: PAUSE every_ms { min: 300 max: 400 } lasts_ms { min: 10 max: 10 } }"
         self.scenario(server(), register(), paused, faults_ms=5000)
-        self.sim("run s.textproto", says="times real time\n$")
+        self.sim("run s.textproto", says=r"times real time\n.*checked .* faults \(\d+ pause\)\n$")
 
     def test_the_time_for_recovery_bounds_each_wait(self):
         idle = calling("'read' if turn != 2 else time.sleep(30) or 'read'")
@@ -179,6 +270,10 @@ class Slow(Verdicts):
                 ([server(), driver(), block("check", "sleep 99"), "timeout_ms: 10000"], 0, "run passed"),
                 ([server(), driver(), block("check", "sleep 200"), "timeout_ms: 15000"], 1, "within 150000 ms"),
                 ([server(), driver(), block("setup", "sleep 99"), "timeout_ms: 10000"], 0, "run passed"),
+                ([server(), driver(), block("check", "sleep 200", "timeout_ms: 201000")], 0, "run passed"),
+                ([server(), driver(), block("setup", "sleep 200", "timeout_ms: 150000")], 1, "within 150000 ms"),
+                ([block("setup", "sleep 700", "timeout_ms: 701000"), block("action", "true"),
+                  block("check", "sleep 99", "timeout_ms: 100000")], 0, "run passed"),
                 ([answering("'ok'"), idle, ONE_CRASH], 0, "run passed"),
                 ([answering("None if again else 'ok'"), idle, ONE_CRASH], 1, "serves-again")):
             with self.subTest(blocks[2:]):
