@@ -263,7 +263,8 @@ def status_and_content_agree():
             status, opened, size = os.stat(path), os.fstat(file.fileno()), len(file.read())
         # The files of /proc and /sys need not tell their sizes.
         return (status.st_size == opened.st_size == size or not path.startswith("/etc"), status.st_nlink,
-                status.st_mode == opened.st_mode, os.access(path, os.R_OK), os.access(path, os.X_OK))
+                status.st_mode == opened.st_mode, os.access(path, os.R_OK),
+                os.access(path, os.X_OK) == bool(status.st_mode & 0o111))
     return [agree(path) for path in ("/etc/hosts", "/etc/passwd", "/etc/group", "/etc/nsswitch.conf", "/proc/meminfo",
                                      "/proc/self/limits", "/sys/devices/system/cpu/online")]
 
