@@ -372,8 +372,10 @@ bool Nemesis::reset_connections(Actor& actor) {
 
 bool Nemesis::jump(Actor& actor) {
   actor.host = any_host(actor);
-  parts_.hosts.jump_clock(actor.host,
-                          actor.choices->millis("fault.jump", actor.plan->jump_ms, Quiet::Nearest0));
+  const Duration by = actor.choices->millis("fault.jump", actor.plan->jump_ms, Quiet::Nearest0);
+  // A range above 0 gives only the size.
+  const bool is_turned = actor.plan->jump_ms.min > 0 && actor.choices->chance("fault.jump_back", 500'000);
+  parts_.hosts.jump_clock(actor.host, is_turned ? nanoseconds(0) - by : by);
   return true;
 }
 

@@ -98,7 +98,7 @@ class Regressions(Scenarios):
     def test_health_names_the_time_to_wait_for_after_a_restore(self):
         self.assertIn("restore on a clock that is ahead", self.reached_with(
             "main --procedure restore",
-            "kind: CLOCK_JUMP every_ms {min: 100 max: 200} lasts_ms {min: 1 max: 1} jump_ms {min: 400 max: 800}"))
+            "kind: CLOCK_JUMP every_ms {min: 100 max: 200} lasts_ms {min: 1 max: 1} jump_ms {min: 0 max: 1200}"))
 
     def test_one_group_sends_a_large_snapshot(self):
         self.assertIn("a large snapshot with groups: 1", self.reached_with(

@@ -27,25 +27,34 @@ class ClockJumps(ServerTest):
     """Only the real machine's clock could jump on Linux, so the rule is that of futex(2), clock_nanosleep(2) and
     timer_settime(2): an absolute time on the wall clock follows a jump, and no other does."""
 
-    def check(self, trace, jump):
-        self.assertEqual({f"{wait} {clock} {kind}": 10 - jump * ((clock, kind) == ("wall", "absolute"))
-                          for wait in ("futex", "sleep", "timerfd", "timer") for clock in ("wall", "monotonic")
-                          for kind in ("relative", "absolute")}, waits_in(trace))
+    def check(self, jumps, flags="", command=()):
+        """Replays seeds until each of the jumps has happened."""
+        for seed in range(1, 20):
+            waits = waits_in(self.sim(f"replay s.textproto --no-evidence --seed {seed} {flags}", command))
+            jump = 10 - waits.get("futex wall absolute", 10)
+            if jump in jumps:
+                self.assertEqual({f"{wait} {clock} {kind}": 10 - jump * ((clock, kind) == ("wall", "absolute"))
+                                  for wait in ("futex", "sleep", "timerfd", "timer") for clock in ("wall", "monotonic")
+                                  for kind in ("relative", "absolute")}, waits)
+                jumps.remove(jump)
+            if not jumps:
+                return
+        self.fail(f"no wait followed a jump of {jumps} s")
 
     def jump(self, seconds):
         return once("CLOCK_JUMP", 2000, f"jump_ms {{ min: {seconds}000 max: {seconds}000 }}")
 
     def test_on_a_server(self):
-        for jump in 5, -5:
-            self.check(self.replay(server(f"{WAITS} jumps & exec {program('serve')}", FILES), driver("import time; "
-                                   "time.sleep(3)"), block("check", "sleep 15"), self.jump(jump), faults_ms=2500), jump)
+        self.scenario(server(f"{WAITS} jumps & exec {program('serve')}", FILES), driver("import time; time.sleep(3)"),
+                      block("check", "sleep 15"), self.jump(5), faults_ms=2500)
+        self.check({5, -5})
 
     def test_on_an_idle_node(self):
         start = f"sys.path.append({str(HERE)!r}); import timed_waits; timed_waits.jumps()"
         self.scenario('workload: "g-set" nodes: 1 knob { name: "thread_stall_permille" min: 0 max: 0 }', self.jump(7),
                       faults_ms=2500)
         run = f"import runpy, sys; {start}; sys.argv[:] = sys.argv[1:]; runpy.run_path(sys.argv[0], None, '__main__')"
-        self.check(self.sim("replay s.textproto --no-evidence --rate 0", [*PYTHON, "-c", run, NODE[-1], "set"]), 7)
+        self.check({7}, "--rate 0", [*PYTHON, "-c", run, NODE[-1], "set"])
 
 
 class Keepalive(ServerTest):
