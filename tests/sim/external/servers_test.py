@@ -139,7 +139,7 @@ print('tasks', refusal(os.stat, '/proc/self/task'), refusal(os.listdir, '/proc/s
 """.replace("OUTSIDE", repr(str(HERE / "must-not-exist")))
         (self.directory / "name").write_text("$HOST-$INDEX $HOSTNAME")
         trace = self.replay(server(), driver(look, 'templates: "name"'), "start_time: 1900000000")
-        self.assertIn("c1 ('10.0.0.1', 80) /data /tmp/own ['own'] 2030 8388608 c1-1 $HOSTNAME", trace)
+        self.assertIn("c1 ('10.0.0.1', 80) /data /tmp/own ['own'] 2030 16777214 c1-1 $HOSTNAME", trace)
         self.assertIn("user (1000, 1000, 1000) 1000 pawl [1000, 0]", trace)
         self.assertIn("EROFS EEXIST ENOENT EAFNOSUPPORT EPERM ENETUNREACH", trace)
         self.assertIn("tasks ENOENT ENOENT False True", trace)
