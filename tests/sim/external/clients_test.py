@@ -108,7 +108,8 @@ class Quick(ClientsTest):
     def test_init_writes_each_example_with_its_files(self):
         for scenario in [*EXAMPLES.glob("servers/*.textproto"), *EXAMPLES.glob("servers/popular/*.textproto")]:
             written = re.findall("wrote (.*)", self.sim(f"init {scenario.stem}"))
-            named = re.findall('"([^"]*)"', " ".join(re.findall(r'files: (\[.*?]|".*?")', scenario.read_text())))
+            lists = re.findall(r'(?:files|templates): (\[.*?]|".*?")', scenario.read_text())
+            named = re.findall('"([^"]*)"', " ".join(lists))
             self.assertEqual({scenario.name, *named}, set(written))
             for name in written:
                 self.assertEqual((scenario.parent / name).read_text(), (self.directory / name).read_text())
