@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/base/marks.h"
 #include "core/base/tunable.h"
 #include "core/machine/commit/footprint.h"
@@ -50,12 +51,16 @@ class BatchRun {
       const bool is_first = replies.empty();
       if (!is_first && (is_full() || is_likely_to_clash(script))) break;
       work_.set_savepoint();
-      Draft draft = script.run(work_, backend_);
+      Draft draft = script.run(work_, backend_, is_first);
       if (is_first && (scripts.size() == 1 || !can_share_commit(draft) || work_.has_overflowed())) {
         draft.transaction = work_.state().work;
         return draft;
       }
       if (!can_share_commit(draft) || work_.has_overflowed()) break;
+      if (work_.is_affected_by_earlier_parts()) {
+        PAWL_SOMETIMES("transaction.script-leaves-a-batch-that-affects-it");
+        break;
+      }
       PAWL_SOMETIMES("transaction.failed-script-stays-in-its-batch", !draft.reply);
       if (!draft.reply) work_.roll_back();
       if (!accept(draft)) break;
@@ -80,11 +85,7 @@ class BatchRun {
   }
 
   /// What the latest script has added to the transaction.
-  machine::Transaction addition() const {
-    const machine::Transaction& all = work_.state().work;
-    return {{all.conditions.begin() + static_cast<std::ptrdiff_t>(condition_count_), all.conditions.end()},
-            {all.steps.begin() + static_cast<std::ptrdiff_t>(step_count_), all.steps.end()}};
-  }
+  machine::Transaction addition() const { return work_.since({condition_count_, step_count_}).work; }
 
   bool rewrites_a_key(const machine::Step& step) const {
     const Name name = name_of(step);
@@ -162,31 +163,71 @@ class BatchRun {
   bool has_several_reads_ = false;
 };
 
-}  // namespace
+struct SharedCommit {
+  /// One for each script that took part.
+  std::vector<std::expected<Committed, Error>> results;
+  /// Why none of them has taken effect.
+  std::optional<ErrorCode> refusal;
+};
 
-std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<const BatchedScript> scripts,
-                                                       std::uint64_t groups, Backend& backend) {
-  PAWL_CHECK(scripts.size() == 1 || (scripts.size() > 1 && !job.idempotency_key && job.watched.empty()));
+SharedCommit commit_together(Rerun& job, std::span<const BatchedScript> scripts, std::uint64_t groups,
+                             Backend& backend) {
   std::vector<ScriptReply> replies;
   job.run = [&] {
     Prefetch reads(backend, groups, job.scope.space,
                    scripts.size() > 1 ? declared_keys(scripts) : std::set<std::string>());
     return BatchRun(job.scope, groups, reads).run(scripts, replies);
   };
-  auto outcome = run_until_committed(job, backend);
-  if (!outcome && replies.size() > 1 && certainty(outcome.error().code) == Certainty::DidNotHappen) {
-    // The refusal may be due to another script. The new run must not reuse the IDs of the earlier turns.
-    scripts = scripts.first(1);
-    job.id = ~job.id >> 2U;
-    outcome = run_until_committed(job, backend);
-  }
+  const auto outcome = run_until_committed(job, backend);
+  job.run = {};
+  // The next commit must not reuse the IDs of these turns.
+  job.id = Hasher().add(job.id).finish().low >> 2U;
   PAWL_SOMETIMES("transaction.scripts-share-a-commit", outcome.has_value() && replies.size() > 1);
-  std::vector<std::expected<Committed, Error>> results(std::max<std::size_t>(replies.size(), 1), outcome);
+  SharedCommit commit;
+  commit.results.assign(std::max<std::size_t>(replies.size(), 1), outcome);
+  if (!outcome && certainty(outcome.error().code) == Certainty::DidNotHappen)
+    commit.refusal = outcome.error().code;
   for (std::size_t at = 0; outcome && at < replies.size(); ++at) {
     if (replies[at])
-      results[at]->reply = *std::move(replies[at]);
+      commit.results[at]->reply = *std::move(replies[at]);
     else
-      results[at] = std::unexpected(std::move(replies[at].error()));
+      commit.results[at] = std::unexpected(std::move(replies[at].error()));
+  }
+  return commit;
+}
+
+/// Smaller batches would not help against these.
+bool is_passing(std::optional<ErrorCode> refusal) {
+  return refusal == ErrorCode::Overloaded || refusal == ErrorCode::NotLeader ||
+         refusal == ErrorCode::ShuttingDown;
+}
+
+}  // namespace
+
+std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<const BatchedScript> scripts,
+                                                       std::uint64_t groups, Backend& backend) {
+  PAWL_CHECK(scripts.size() == 1 || (scripts.size() > 1 && !job.idempotency_key && job.watched.empty()));
+  SharedCommit commit = commit_together(job, scripts, groups, backend);
+  if (!commit.refusal || commit.results.size() == 1) return std::move(commit.results);
+
+  // The first runs alone, because often all are refused, as when the quota is full.
+  std::span<const BatchedScript> suspects = scripts.first(commit.results.size());
+  std::vector<std::expected<Committed, Error>> results =
+      commit_together(job, suspects.first(1), groups, backend).results;
+  const bool has_found_it = !results.front() && results.front().error().code != ErrorCode::ScriptFailed;
+  if (has_found_it || is_passing(commit.refusal)) return results;
+
+  for (suspects = suspects.subspan(1); !suspects.empty();) {
+    commit = commit_together(job, suspects.first((suspects.size() + 1) / 2), groups, backend);
+    if (is_passing(commit.refusal)) break;
+    if (commit.refusal && commit.results.size() > 1) {
+      suspects = suspects.first(commit.results.size());
+      continue;
+    }
+    PAWL_SOMETIMES("transaction.refused-script-is-singled-out", commit.refusal.has_value());
+    results.insert(results.end(), commit.results.begin(), commit.results.end());
+    suspects = suspects.subspan(commit.results.size());
+    if (commit.refusal && commit.refusal != ErrorCode::ScriptFailed) break;
   }
   return results;
 }

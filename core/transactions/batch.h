@@ -19,8 +19,8 @@ namespace pawl::transactions {
 
 struct BatchedScript {
   /// Runs the script on the given transaction, and reads through the given backend. It leaves
-  /// Draft::transaction empty.
-  std::function<Draft(Optimistic&, Backend&)> run;
+  /// Draft::transaction empty. The last argument is true if no script is before it in that transaction.
+  std::function<Draft(Optimistic&, Backend&, bool)> run;
   /// The keys that it has declared. They are hints; it may use any.
   std::vector<std::string> keys{};
 };
@@ -28,6 +28,8 @@ struct BatchedScript {
 /// Returns the results of the first scripts, at least one. The others have changed nothing. `job` describes
 /// the first script and has no `run`. With several scripts it has no idempotency key and watches nothing, and
 /// Committed::timestamp is that of the first revision.
+///
+/// If the commit is refused, it commits ever smaller parts until it has found the script that is at fault.
 std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<const BatchedScript> scripts,
                                                        std::uint64_t groups, Backend& backend);
 

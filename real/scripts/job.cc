@@ -41,9 +41,9 @@ class JobBatch {
   }
 
  private:
-  transactions::Draft run_one(std::size_t at, transactions::Optimistic& work,
-                              transactions::Backend& backend) {
-    if (at > 0 && (is_heavy_ || read_monotonic() > closes_at_))
+  transactions::Draft run_one(std::size_t at, transactions::Optimistic& work, transactions::Backend& backend,
+                              bool is_first) {
+    if (at > 0 && (is_heavy_ || (!is_first && read_monotonic() > closes_at_)))
       return {std::unexpected(Error{ErrorCode::Overloaded, "it has left the batch"})};
     const machine::Transaction& all = work.state().work;
     const std::size_t earlier_reads = all.conditions.size();
@@ -59,7 +59,7 @@ class JobBatch {
     finished.cpu_time = finished.cpu_time + budget.cpu_time();
     note_names(std::span(all.conditions).subspan(earlier_reads), finished, reads_first_key_);
     note_names(std::span(all.steps).subspan(earlier_writes), finished, writes_first_key_);
-    if (at == 0) closes_at_ = read_monotonic() + kBatchTimeMax;
+    if (is_first) closes_at_ = read_monotonic() + kBatchTimeMax;
     return {.reply = std::move(reply),
             .guard = attempt.guard(),
             .has_exceeded_limit = stop_reason && stop_reason->code == ErrorCode::ScriptFailed,

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 
 #include "real/scripts/cache.h"
 #include "real/scripts/lua/state.h"
+#include "real/scripts/number_text.h"
 #include "real/scripts/reply_reader.h"
 
 namespace pawl::real::scripts::lua {
@@ -37,13 +37,6 @@ void push_reply(lua_State* state, std::string_view& bytes) {
   }
 }
 
-/// Lua's own conversion keeps only 14 digits.
-std::string exact_text(lua_Number number) {
-  std::array<char, 32> text{};
-  return {text.data(),
-          std::to_chars(text.data(), text.data() + text.size(), number, std::chars_format::general, 17).ptr};
-}
-
 std::string execute_arguments(lua_State* state) {
   if (lua_gettop(state) == 0) return "-ERR Please specify at least one argument for this redis lib call\r\n";
   resp::Command command;
@@ -52,7 +45,7 @@ std::string execute_arguments(lua_State* state) {
     if (lua_isstring(state, index) == 0)
       return "-ERR Lua redis lib command arguments must be strings or integers\r\n";
     if (lua_type(state, index) == LUA_TNUMBER) {
-      command.add_kept(exact_text(lua_tonumber(state, index)));
+      command.add_kept(number_text(lua_tonumber(state, index)));
     } else {
       command.add(string_at(state, index));
     }
@@ -101,17 +94,91 @@ void require_room(lua_State* state, std::size_t bytes) {
   if (bytes > kReplyBytesMax) fail(state, "the script's reply is too large");
 }
 
-void add_table(lua_State* state, resp::Protocol protocol, std::string& out, int depth) {
-  if (const auto error = string_field(state, "err"))
-    return resp::add_error(out, error->substr(0, kErrorBytesMax));
-  if (const auto status = string_field(state, "ok")) {
-    require_room(state, status->size());
-    std::string line(*status);
-    std::ranges::replace_if(line, [](char c) { return c == '\r' || c == '\n'; }, ' ');
-    return resp::add_simple(out, line);
+/// Pushes a field of the table on top of the stack, if it has this type. Calls no metamethod.
+bool push_field(lua_State* state, const char* name, int type) {
+  lua_pushstring(state, name);
+  lua_rawget(state, -2);
+  if (lua_type(state, -1) == type) return true;
+  lua_pop(state, 1);
+  return false;
+}
+
+std::string as_line(lua_State* state, std::string_view text) {
+  require_room(state, text.size());
+  std::string line(text);
+  std::ranges::replace_if(line, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+  return line;
+}
+
+/// RESP2 has only strings for the types that are a line in RESP3.
+void add_typed_line(std::string& out, char type, std::string_view line, resp::Protocol protocol) {
+  if (protocol == resp::Protocol::Resp2) return resp::add_bulk(out, line);
+  out.append(1, type).append(line).append("\r\n");
+}
+
+std::string double_text(lua_Number number) {
+  if (std::isnan(number)) return "nan";
+  return number == 0 && std::signbit(number) ? "-0" : number_text(number);
+}
+
+bool add_verbatim_string(lua_State* state, resp::Protocol protocol, std::string& out) {
+  if (!push_field(state, "verbatim_string", LUA_TTABLE)) return false;
+  const auto format = string_field(state, "format");
+  const auto text = string_field(state, "string");
+  lua_pop(state, 1);
+  if (!format || !text) return false;
+  require_room(state, text->size());
+  if (protocol == resp::Protocol::Resp2) {
+    resp::add_bulk(out, *text);
+    return true;
   }
-  if (depth >= kReplyDepthMax) fail(state, "the script's reply is nested too deeply");
+  std::string prefix(format->substr(0, std::min<std::size_t>(format->find('\0'), 3)));
+  prefix.resize(3, ' ');
+  const std::size_t start = out.size();
+  resp::add_bulk(out, prefix.append(":").append(*text));
+  out[start] = '=';
+  return true;
+}
+
+/// Adds the table on top of the stack if it stands for a single value.
+bool add_tagged_value(lua_State* state, resp::Protocol protocol, std::string& out) {
+  if (const auto error = string_field(state, "err")) {
+    resp::add_error(out, error->substr(0, kErrorBytesMax));
+  } else if (const auto status = string_field(state, "ok")) {
+    resp::add_simple(out, as_line(state, *status));
+  } else if (push_field(state, "double", LUA_TNUMBER)) {
+    add_typed_line(out, ',', double_text(lua_tonumber(state, -1)), protocol);
+    lua_pop(state, 1);
+  } else if (const auto digits = string_field(state, "big_number")) {
+    add_typed_line(out, '(', as_line(state, *digits), protocol);
+  } else {
+    return add_verbatim_string(state, protocol, out);
+  }
+  return true;
+}
+
+/// Pops a table, and adds its pairs as a map, or else its keys as a set.
+void pop_collection(lua_State* state, bool is_map, resp::Protocol protocol, std::string& out, int depth) {
+  const std::size_t start = out.size();
+  std::size_t count = 0;
+  for (lua_pushnil(state); lua_next(state, -2) != 0; ++count) {
+    lua_pushvalue(state, -2);
+    pop_reply(state, protocol, out, depth + 1);
+    is_map ? pop_reply(state, protocol, out, depth + 1) : lua_pop(state, 1);
+  }
+  lua_pop(state, 1);
+  std::string header;
+  is_map ? resp::add_map(header, count, protocol) : resp::add_array(header, count);
+  if (!is_map && protocol == resp::Protocol::Resp3) header.front() = '~';
+  out.insert(start, header);
+}
+
+void add_table(lua_State* state, resp::Protocol protocol, std::string& out, int depth) {
   luaL_checkstack(state, LUA_MINSTACK, "reply");
+  if (add_tagged_value(state, protocol, out)) return;
+  if (depth >= kReplyDepthMax) fail(state, "the script's reply is nested too deeply");
+  if (push_field(state, "map", LUA_TTABLE)) return pop_collection(state, true, protocol, out, depth);
+  if (push_field(state, "set", LUA_TTABLE)) return pop_collection(state, false, protocol, out, depth);
   const std::size_t start = out.size();
   int count = 0;
   for (lua_rawgeti(state, -1, 1); !lua_isnil(state, -1); lua_rawgeti(state, -1, ++count + 1))

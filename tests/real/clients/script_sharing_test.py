@@ -1,5 +1,6 @@
 """Scripts share commits and Lua states, and behave as if each ran alone and in order."""
 
+import itertools
 import random
 import re
 import unittest
@@ -31,6 +32,17 @@ def random_command(rng, keys):
         return rng.choice([["GET", pair[0]], ["SET", pair[0], 100], ["DEL", *pair], ["PING"]])
     declared = pair[:rng.randint(0, 2)]
     return ["EVAL", rng.choice(SOURCES), len(declared), *declared, *pair]
+
+
+def comparable(value, name, sequence):
+    """Leaves only the code of an error, and tells of a revision only whether the sequence now has it."""
+    if isinstance(value, str):
+        return value.split()[0]
+    if not isinstance(value, list):
+        return b"@" if value == name.encode() else value
+    stored = dict(zip(sequence[::2], sequence[1::2])) if isinstance(sequence, list) else {}
+    return [it == stored.get(label) if label in (b"revision", b"incarnation") else comparable(it, name, sequence)
+            for label, it in zip([None, *value], value)]
 
 
 class Order(ClusterTest):
@@ -68,6 +80,35 @@ class Commits(ApiTest):
                 replies = client.pipeline(*(["EVAL", source, 1, f"{before}/{it % keys}"] for it in range(400)))
                 self.assertEqual(replies, [it // keys + 1 for it in range(400)])
                 self.assertLess(self.entries(client) - before, 100)
+
+    def test_a_refused_script_costs_a_few_commits(self):
+        client = self.enterContext(Client(self.node.resp))
+        client.ask("INCR", "sequence")
+        source = "redis.call('set', KEYS[1], 1) return redis.call('incr', KEYS[2])"
+        for refused in [0], [1], [150], [199], [20, 21, 170], range(200):
+            with self.subTest(refused=refused):
+                before = self.entries(client)
+                replies = client.pipeline(*(["EVAL", source, 2, "sequence" if it in refused else f"k{it}", f"n{before}"]
+                                            for it in range(200)))
+                self.assertEqual([at for at, it in enumerate(replies) if "WRONGTYPE" in str(it)], list(refused))
+                self.assertEqual([it for it in replies if isinstance(it, int)], list(range(1, 201 - len(refused))))
+                self.assertLess(self.entries(client) - before, min(20 + 12 * len(refused), 420))
+
+    def test_a_result_does_not_depend_on_the_batch(self):
+        client = self.enterContext(Client(self.node.resp))
+        commands = ["INCR @", "SET @ 5", "GET @", "DEL @", "PEXPIRE @ 0", "MSET @/other 1 @ 1", "SEQ.CREATE @",
+                    "SEQ.RESERVE @ 2", "SEQ.GET @", "SEQ.ALTER @ INCREMENT 2"]
+        source = "local reply = redis.pcall(unpack(ARGV)) redis.call('set', KEYS[2], 1) return {reply}"
+        for at, (exists, *pair) in enumerate(itertools.product((False, True), commands, commands)):
+            results = []
+            for name, run in (f"a{at}", lambda *all: [client.ask(*it) for it in all]), (f"b{at}", client.pipeline):
+                if exists:
+                    client.ask("INCR", name)
+                replies = run(*(["EVAL", source, 2, name, f"{name}/{step}", *it.replace("@", name).split()]
+                                for step, it in enumerate(pair)))
+                stored = client.ask("MGET", name, f"{name}/0", f"{name}/1")
+                results.append(comparable([replies[1], stored], name, client.ask("SEQ.GET", name)))
+            self.assertEqual(*results, (exists, pair))
 
     def test_each_script_on_a_key_has_its_own_revision(self):
         stream = self.stream("GET /v1/watch", key="hot")
