@@ -244,7 +244,10 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   if (!http) return std::unexpected(http.error());
   config.http = *std::move(http);
 
-  auto rest = parse_edge("rest", given.has_rest() ? given.rest() : "off");
+  // Several nodes on one machine have their own --grpc, and must not compete for a port that they never
+  // named.
+  const char* const usual_rest = given.has_grpc() ? "off" : kDefaultRestAddress;
+  auto rest = parse_edge("rest", given.has_rest() ? given.rest() : usual_rest);
   if (!rest) return std::unexpected(rest.error());
   config.rest = *std::move(rest);
 

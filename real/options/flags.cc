@@ -47,7 +47,7 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
        "[proxy]");
   yes_no("resp-create", "whether INCR creates a missing sequence, as Redis does [yes]");
   yes_no("resp-incr-keys", "whether INCR creates a key, which DECR and SET accept, and not a sequence [no]");
-  text("rest", "HOST:PORT for REST clients, or off [off]");
+  text("rest", "HOST:PORT for REST clients, or off [127.0.0.1:7424, but off if --grpc is given]");
   text("etcd", "HOST:PORT for etcd v3 clients (gRPC and JSON), or off [off]");
   text("http", "HOST:PORT for /livez, /readyz and /metrics (Prometheus), or off [off]");
   for (const auto& [port, title] : {std::pair{"grpc", "gRPC"}, {"resp", "Redis"}, {"etcd", "etcd"}})

@@ -44,6 +44,12 @@ TEST(Config, ReadsLeadingZerosAsDecimal) {
   EXPECT_EQ(read({"--id", "09"})->id, NodeId{9});
 }
 
+TEST(Config, ServesRestBesideTheDefaultGrpcPort) {
+  EXPECT_EQ(read({})->rest, (Address{"127.0.0.1", 7424}));
+  EXPECT_EQ(read({"--rest", "off"})->rest, std::nullopt);
+  EXPECT_EQ(read({"--grpc", "127.0.0.1:7430"})->rest, std::nullopt);
+}
+
 TEST(Config, SaysWhenOthersAreAskedWhetherTheFolderIsOld) {
   EXPECT_EQ(read({})->confirm, Confirm::Moved);
   EXPECT_EQ(read({"--confirm", "always"})->confirm, Confirm::Always);
