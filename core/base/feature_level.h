@@ -13,6 +13,8 @@ inline constexpr FeatureLevel kNoLevel = 0;
 /// The lowest level that a node serves or proposes, whatever its log says: that of release 0.4.0. Entries of
 /// lower levels are only replayed (core/machine/legacy).
 inline constexpr FeatureLevel kOldestLevel = 5;
+/// From this level on, every node reads transaction tokens in parts.
+inline constexpr FeatureLevel kTokenPartsLevel = 6;
 /// The highest level that this binary supports, and that of a new cluster.
 inline constexpr FeatureLevel kSupportedLevel = 6;
 

@@ -66,8 +66,13 @@ void InteractiveCall::begin() {
   read_clock([this] {
     transaction_.work = Optimistic(timestamp_);
     transaction_.idempotency_key = port_->fresh_key();
-    finish();
+    steps_.empty() ? finish() : run_steps();
   });
+}
+
+void InteractiveCall::begin_with(std::vector<machine::Step> steps) {
+  steps_ = std::move(steps);
+  begin();
 }
 
 void InteractiveCall::retry() {

@@ -47,13 +47,15 @@ class InteractiveCall : public std::enable_shared_from_this<InteractiveCall> {
   /// gRPC's default message limit.
   static constexpr std::size_t kResultBytesMax = 4U << 20U;
   /// After a success the call holds the results.
-  using Done = std::function<void(const std::expected<void, Error>&, const InteractiveCall&)>;
+  using Done = std::function<void(const std::expected<void, Error>&, InteractiveCall&)>;
 
   InteractiveCall(std::shared_ptr<Port> port, OpenTransaction transaction, Done done)
       : port_(std::move(port)), transaction_(std::move(transaction)), done_(std::move(done)) {}
 
   // Call one of these, once.
   void begin();
+  /// begin() and execute() in one.
+  void begin_with(std::vector<machine::Step> steps);
   /// Begins the next attempt of a transaction that has conflicted.
   void retry();
   void execute(std::vector<machine::Step> steps);
@@ -61,6 +63,8 @@ class InteractiveCall : public std::enable_shared_from_this<InteractiveCall> {
   void rollback();
 
   const OpenTransaction& transaction() const { return transaction_; }
+  /// After the call has ended.
+  OpenTransaction take_transaction() { return std::move(transaction_); }
   const machine::Transacted& results() const { return results_; }
   /// Of the snapshot or the commit.
   std::uint64_t timestamp() const { return timestamp_; }

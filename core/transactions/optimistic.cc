@@ -1,8 +1,10 @@
 #include "core/transactions/optimistic.h"
 
 #include <algorithm>
+#include <span>
 
 #include "core/base/check.h"
+#include "core/base/tunable.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/responses.h"
 #include "core/machine/store/ephemeral.h"
@@ -19,6 +21,10 @@ using store::request_as;
 /// Leaves room for a receipt with the longest key.
 constexpr std::size_t kWorkBytesMax = kTransactionBytesMax - 2 * store::kKeySizeMax;
 constexpr std::size_t kContentBytesMax = 64U << 20U;
+const tunable::Limit kKeptValueBytesMax({"limit.values-of-a-kept-transaction", 4U << 20U, 1, 4});
+/// Not sizeof, which differs between builds.
+constexpr std::size_t kRecordBytes = 640;
+constexpr std::size_t kItemBytes = 320;
 
 std::unexpected<Error> changed_since_read() {
   return conflict("a key or sequence has changed since the transaction read it; nothing was changed");
@@ -56,17 +62,52 @@ machine::Valid check_step(const Step& step) {
 
 std::expected<Optimistic, Error> Optimistic::resume(const State& state) {
   Optimistic result(state.snapshot);
-  result.state_.last_number = state.last_number;
+  if (auto status = result.extend(state); !status) return std::unexpected(status.error());
+  return result;
+}
+
+Optimistic::Status Optimistic::extend(const State& addition) {
+  state_.last_number = addition.last_number;
   Status status;
-  for (const machine::Condition& condition : state.work.conditions)
-    if (status) status = result.add_condition(condition);
-  for (const Step& write : state.work.steps)
+  for (const machine::Condition& condition : addition.work.conditions)
+    if (status) status = add_condition(condition);
+  for (const Step& write : addition.work.steps)
     if (status)
       status = name_of(write).key.empty() ? machine::invalid("a write has no key") : check_step(write);
-  if (status) status = result.add_writes(state.work.steps);
-  if (status) status = machine::validate(machine::Request{.key = {}, .operation = result.validation({})});
-  if (!status) return std::unexpected(status.error());
-  return result;
+  if (status) status = add_writes(addition.work.steps);
+  if (!status || addition.work.conditions.empty()) return status;
+  machine::Transaction reads{addition.work.conditions, {store::operation({store::Receipt{.key = "any"}})}};
+  return machine::validate(machine::Request{.key = {}, .operation = std::move(reads)});
+}
+
+Optimistic::Status Optimistic::add_blind_sets(const std::vector<Step>& sets) {
+  const auto is_allowed = [](const Step& step) {
+    return is_blind(step) && !request_as<store::SetKeyRequest>(step)->append_number;
+  };
+  if (!std::ranges::all_of(sets, is_allowed))
+    return machine::invalid("the steps of a commit can only be sets that read nothing: execute the others");
+  return extend({.work = {{}, sets}, .last_number = state_.last_number});
+}
+
+Optimistic::State Optimistic::since(Extent earlier) const {
+  const auto conditions = std::span(state_.work.conditions).subspan(earlier.conditions);
+  const auto steps = std::span(state_.work.steps).subspan(earlier.steps);
+  return {.work = {{conditions.begin(), conditions.end()}, {steps.begin(), steps.end()}},
+          .last_number = state_.last_number};
+}
+
+void Optimistic::forget_large_values() {
+  if (!kKeptValueBytesMax.is_exceeded_by(content_bytes_)) return;
+  for (auto& [name, record] : records_) {
+    record.loaded = Loaded::Nothing;
+    set_content(record, {}, 0);
+  }
+}
+
+std::size_t Optimistic::memory_bytes() const {
+  // A record repeats its name, its conditions and its writes.
+  const std::size_t items = state_.work.conditions.size() + state_.work.steps.size();
+  return 3 * work_bytes_ + content_bytes_ + records_.size() * kRecordBytes + items * kItemBytes;
 }
 
 Optimistic::Progress Optimistic::execute(const Step& step, WallTime now) {
@@ -103,17 +144,31 @@ Optimistic::Progress Optimistic::execute_on_name(const Step& step, WallTime now)
   Record& record = records_[name];
   record.needs_current = record.needs_current || needs_current(step);
   const bool skips_read = is_blind(step) && next_read(name, record);
-  if (!skips_read)
+  if (!skips_read) {
     if (auto progress = load(name, record, now)) return *std::move(progress);
+    note_use(step, record);
+  }
   auto result = preview(step, skips_read ? Content{} : record.content, now);
   if (!result) return result.error();
   if (result->written) {
     if (auto added = add_writes({unconditional(step)}); !added) return added.error();
+    const bool only_advances =
+        record.content.sequence && !std::holds_alternative<machine::SequenceAlter>(step);
+    if (result->written->sequence && !only_advances) record.defined_in = part_;
     set_content(record, *std::move(result->written), record.writes.size());
   }
   if (const auto* reserved = std::get_if<machine::Reserved>(&result->answer))
     state_.last_number = reserved->first;
   return std::move(result->answer);
+}
+
+void Optimistic::note_use(const Step& step, Record& record) {
+  // On its own, this part would not know of the sequence, and only its commit would fail.
+  const bool fails_early = is_blind(step) && record.content.sequence && record.used_in != part_;
+  const bool sees_provisional_revision = !std::holds_alternative<machine::StoreOperation>(step) &&
+                                         record.defined_in != 0 && record.defined_in != part_;
+  if (savepoint_ && (fails_early || sees_provisional_revision)) savepoint_->is_affected = true;
+  record.used_in = part_;
 }
 
 Optimistic::Progress Optimistic::execute_numbered(store::SetKeyRequest set, WallTime now) {
@@ -164,7 +219,8 @@ Optimistic::Progress Optimistic::execute_delete_range(const store::DeleteRangeRe
 }
 
 std::optional<machine::Query> Optimistic::next_read(const Name& name, const Record& record) const {
-  if (record.is_overwritten || record.loaded == Loaded::Current) return std::nullopt;
+  // What an earlier part has overwritten is read all the same, because this part needs the right to read it.
+  if (record.overwritten_in == part_ || record.loaded == Loaded::Current) return std::nullopt;
   if (record.loaded == Loaded::Snapshot && !record.needs_current) return std::nullopt;
   if (record.loaded == Loaded::SequenceEntry) return machine::SequenceGet{name.key};
   const std::uint64_t as_of = record.loaded == Loaded::Nothing ? state_.snapshot : 0;
@@ -300,7 +356,7 @@ Optimistic::Status Optimistic::add_writes(const std::vector<Step>& writes) {
     if (savepoint_) savepoint_->records.try_emplace(name, record);
     record.needs_current = record.needs_current || needs_current(write);
     if (overwrites(write)) {
-      record.is_overwritten = true;
+      record.overwritten_in = part_;
       record.writes.clear();
       set_content(record, {}, 0);
     }
@@ -327,7 +383,10 @@ void Optimistic::set_content(Record& record, Content content, std::size_t applie
   record.applied = applied;
 }
 
-void Optimistic::set_savepoint() { savepoint_ = Savepoint{state_.work.steps.size(), state_.last_number}; }
+void Optimistic::set_savepoint() {
+  savepoint_ = Savepoint{state_.work.steps.size(), state_.last_number};
+  ++part_;
+}
 
 void Optimistic::roll_back() {
   PAWL_CHECK(savepoint_.has_value());

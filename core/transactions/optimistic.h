@@ -31,6 +31,13 @@ class Optimistic {
     std::optional<std::int64_t> last_number{};
   };
 
+  /// How many conditions and writes it has.
+  struct Extent {
+    std::size_t conditions = 0;
+    std::size_t steps = 0;
+    bool operator==(const Extent&) const = default;
+  };
+
   /// The read that the step needs first, its answer, or its error. A failed step writes nothing, and the
   /// transaction can go on. A get or delete of a missing sequence is answered with machine::Missing.
   using Progress = std::variant<machine::Query, machine::StepAnswer, Error>;
@@ -41,6 +48,17 @@ class Optimistic {
   explicit Optimistic(std::uint64_t snapshot) : state_{.snapshot = snapshot} {}
   /// Validates the state, which may come from a client.
   static std::expected<Optimistic, Error> resume(const State& state);
+  /// Adds what since() has returned elsewhere, and validates it. After an error the object is of no use.
+  std::expected<void, Error> extend(const State& addition);
+  /// The same for sets that read nothing, so that repeating it gives the same transaction.
+  std::expected<void, Error> add_blind_sets(const std::vector<machine::Step>& sets);
+  Extent extent() const { return {state_.work.conditions.size(), state_.work.steps.size()}; }
+  /// What has been added, without the snapshot.
+  State since(Extent earlier) const;
+  /// Between calls, so that the limit on values applies to about one call. They are read again when needed.
+  void forget_large_values();
+  /// An estimate.
+  std::size_t memory_bytes() const;
 
   /// After a Query, pass its outcome to supply() and execute the same step again.
   Progress execute(const machine::Step& step, WallTime now);
@@ -70,6 +88,9 @@ class Optimistic {
   void set_savepoint();
   /// Discards the writes since set_savepoint(). The reads remain conditions of the commit.
   void roll_back();
+  /// Whether a step since set_savepoint() might have had another result if the earlier parts had committed
+  /// first, and this part had been a transaction of its own.
+  bool is_affected_by_earlier_parts() const { return savepoint_ && savepoint_->is_affected; }
   /// Whether a step has failed because the transaction as a whole is too large.
   bool has_overflowed() const { return has_overflowed_; }
   /// The size of the name's value after the steps so far; 0 if that is not known.
@@ -89,8 +110,13 @@ class Optimistic {
     Loaded loaded = Loaded::Nothing;
     /// Some step depends on what a snapshot lacks: sequences and times to live.
     bool needs_current = false;
+    // The latest part in which each of these happened; 0 if there is none.
     /// The first of `writes` does not depend on the earlier content.
-    bool is_overwritten = false;
+    std::uint32_t overwritten_in = 0;
+    /// A step needed the content.
+    std::uint32_t used_in = 0;
+    /// A sequence was created or altered, so that its revision is provisional.
+    std::uint32_t defined_in = 0;
     std::vector<machine::Step> writes;
     /// After the first `applied` writes.
     Content content;
@@ -103,6 +129,7 @@ class Optimistic {
     std::optional<std::int64_t> last_number{};
     /// As they were before their first write.
     std::map<Name, Record> records{};
+    bool is_affected = false;
   };
   using Status = std::expected<void, Error>;
 
@@ -110,6 +137,8 @@ class Optimistic {
   Progress execute_numbered(store::SetKeyRequest set, WallTime now);
   Progress execute_scan(const store::ScanKeysRequest& request, WallTime now);
   Progress execute_delete_range(const store::DeleteRangeRequest& request, WallTime now);
+
+  void note_use(const machine::Step& step, Record& record);
 
   std::optional<machine::Query> next_read(const Name& name, const Record& record) const;
   /// Both return nothing once the record's content, or scan_, is complete.
@@ -133,6 +162,8 @@ class Optimistic {
   std::optional<machine::Query> pending_read_;
   std::optional<MergedScan> scan_;
   std::optional<Savepoint> savepoint_;
+  /// Each savepoint begins another.
+  std::uint32_t part_ = 1;
   std::size_t work_bytes_ = 0;
   std::size_t content_bytes_ = 0;
   bool has_overflowed_ = false;

@@ -9,6 +9,7 @@
 
 #include "core/client/watch_selection.h"
 #include "real/api/call.h"
+#include "real/api/open_transactions.h"
 #include "real/scripts/runner.h"
 
 namespace pawl::real::backup {
@@ -71,6 +72,7 @@ class Gateway {
   /// As scripts::Submission. The jobs' reads and their commit go through submit(), with `context`.
   void run_scripts(const CallContext& context, std::vector<scripts::JobPtr> jobs, scripts::Runner::Done done);
   scripts::Runner& script_runner() { return script_runner_; }
+  OpenTransactions& open_transactions() { return open_transactions_; }
   /// Runs `task` on the gateway's thread.
   void run_after(Duration delay, std::function<void()> task);
 
@@ -84,6 +86,7 @@ class Gateway {
   backup::Source* backups_ = nullptr;
   std::atomic<Edge*> edge_ = nullptr;
   mutable auth::Access access_;
+  OpenTransactions open_transactions_;
   std::unique_ptr<Worker> worker_;
   scripts::Runner script_runner_;
 };

@@ -11,6 +11,7 @@
 #include "core/base/marks.h"
 #include "core/transactions/batch.h"
 #include "core/transactions/interactive.h"
+#include "core/transactions/kept.h"
 #include "core/transactions/rerun.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
@@ -97,7 +98,7 @@ class SimulatedPort final : public transactions::Port, public transactions::Back
 /// The client of an interactive transaction, which carries it from call to call.
 class InteractiveClient {
  public:
-  explicit InteractiveClient(PawlSession& me) : port_(std::make_shared<SimulatedPort>(me)) {}
+  explicit InteractiveClient(PawlSession& me) : me_(me), port_(std::make_shared<SimulatedPort>(me)) {}
 
   /// Makes one call. Only one that succeeds replaces the transaction.
   template <class... Parameters, class... Arguments>
@@ -112,6 +113,33 @@ class InteractiveClient {
     const auto it = std::make_shared<InteractiveCall>(port_, transaction_, done);
     ((*it).*method)(std::forward<Arguments>(arguments)...);
     return result;
+  }
+
+  /// Like a client library: one call for each step, with a token in parts. The calls go to either of two
+  /// nodes, and some are repeated because their response was lost.
+  std::expected<void, Error> execute_in_parts(const Steps& steps) {
+    parts_ = {{.digest = ++last_digest_, .addition = transaction_.work.state()}};
+    std::vector<machine::StepAnswer> results;
+    while (results.size() < steps.size()) {
+      transactions::KeptTransactions& node = nodes_[me_.choices().choose("contention.node", nodes_.size())];
+      const bool is_lost = me_.choices().chance("contention.loses_response", 150'000);
+      const transactions::Optimistic::Extent earlier = transaction_.work.extent();
+      const auto kept = node.take("", position(), std::span(parts_).last(1));
+      if (kept && kept->work.state().work != transaction_.work.state().work)
+        me_.blame("a node has kept another transaction than the token describes");
+      const transactions::OpenTransaction whole = transaction_;
+      if (kept) transaction_ = *kept;
+      const auto status = call(&InteractiveCall::execute, Steps{steps[results.size()]});
+      if (!status) return status;
+      const transactions::TokenPart part{++last_digest_, position().last, transaction_.work.since(earlier)};
+      node.keep("", {position().first, part.digest}, std::exchange(transaction_, whole));
+      if (is_lost) continue;
+      parts_.push_back(part);
+      transaction_.work = transactions::join_parts(parts_).value();
+      results.push_back(results_.front());
+    }
+    results_ = std::move(results);
+    return {};
   }
 
   /// Changes one of the fields that a client can change in its token.
@@ -129,7 +157,13 @@ class InteractiveClient {
   const std::vector<machine::StepAnswer>& results() const { return results_; }
 
  private:
+  transactions::TokenPosition position() const { return {parts_.front().digest, parts_.back().digest}; }
+
+  PawlSession& me_;
   std::shared_ptr<SimulatedPort> port_;
+  std::array<transactions::KeptTransactions, 2> nodes_;
+  std::vector<transactions::TokenPart> parts_;
+  std::uint64_t last_digest_ = 0;
   transactions::OpenTransaction transaction_;
   std::vector<machine::StepAnswer> results_;
 };
@@ -173,8 +207,8 @@ void check_sum(PawlSession& me, const std::vector<machine::StepAnswer>& balances
 void run_waiting_scripts(PawlSession& me, StoreGenerator& draw) {
   SimulatedPort port(me);
   const auto script_of = [&me](const Steps& steps, bool fails) {
-    return [&me, steps, fails](transactions::Optimistic& work,
-                               transactions::Backend& backend) -> transactions::Draft {
+    return [&me, steps, fails](transactions::Optimistic& work, transactions::Backend& backend,
+                               bool /*is_first*/) -> transactions::Draft {
       if (!me.goes_on()) return {std::unexpected(Error{ErrorCode::ShuttingDown, "the run is over"})};
       const auto read = [&](machine::Query query) { return backend.submit(std::move(query)); };
       std::string number;
@@ -205,9 +239,12 @@ void run_waiting_scripts(PawlSession& me, StoreGenerator& draw) {
 std::expected<void, Error> run_interactively(PawlSession& me, const std::function<Steps()>& steps,
                                              Duration thinking, const std::optional<std::string>& key) {
   InteractiveClient client(me);
+  const bool is_in_parts = me.choices().chance("contention.token_in_parts", 500'000);
   for (auto status = client.call(&InteractiveCall::begin);; status = client.call(&InteractiveCall::retry)) {
     const Steps attempt = steps();
-    if (status) status = client.call(&InteractiveCall::execute, attempt);
+    if (status)
+      status =
+          is_in_parts ? client.execute_in_parts(attempt) : client.call(&InteractiveCall::execute, attempt);
     if (status && attempt == audit()) check_sum(me, client.results());
     if (status) {
       me.sleep(thinking);

@@ -47,6 +47,28 @@ class Transaction:
         return self.call("Commit", transaction=self.token, **fields)
 
 
+class TransactionInParts(Transaction):
+    """`overlap` parts go with a position. `resent` counts the calls that needed the whole token after all."""
+
+    def __init__(self, test, overlap=0):
+        self.call, self.overlap = test.call, overlap
+        self.parts, self.position, self.resent = [], "", 0
+
+    @property
+    def token(self):
+        return "".join(self.parts)
+
+    def execute(self, *steps):
+        latest = self.parts[-self.overlap:] if self.overlap else []
+        reply = self.position and self.call("Execute", position=self.position, transaction="".join(latest), steps=steps)
+        if not reply or reply.needs_token:
+            self.resent += bool(reply)
+            reply = self.call("Execute", begin=not self.parts, transaction=self.token, steps=steps)
+        self.parts += [reply.part] if reply.part else []
+        self.position = reply.position
+        return reply.results
+
+
 def random_step(dice, prefix, space):
     def flags(*names):
         return {name: dice.random() < 0.3 for name in names}
@@ -201,19 +223,71 @@ class Transactions(ApiTest):
         self.assertEqual(Transaction(self).next("once"), 2)
 
     def test_steps_give_the_results_of_a_conditional_transaction(self):
-        for seed, space in itertools.product(range(4), ("", "model")):
+        forms = Transaction, TransactionInParts, lambda test: TransactionInParts(test, overlap=2)
+        for seed, space, form in itertools.product(range(4), ("", "model"), forms):
             dice = random.Random(seed)
             clear = {"delete_range": {"space": space, "prefix": b"model-"}}
             setup = [clear] + [{"set": {"space": space, "key": b"model-%d" % i, "value": b"1",
                                         "ttl_ms": i % 2 * 600_000}} for i in range(1, 9)]
             steps = [random_step(dice, b"model-", space) for _ in range(39)] + [{"scan": clear["delete_range"]}]
             expected = self.call("Txn", "Store", steps=setup + steps + setup).results[len(setup):-len(setup)]
-            transaction = Transaction(self)
+            transaction = form(self)
             results = [result for at in range(0, 40, 4) for result in transaction.execute(*steps[at:at + 4])]
             transaction.commit()
             results += self.call("Txn", "Store", steps=steps[-1:]).results
             for step, got, wanted in zip(steps + ["committed"], results, expected + expected[-1:], strict=True):
                 self.assertEqual(without_provisional_fields(got), without_provisional_fields(wanted), (seed, step))
+
+    def test_a_position_replaces_the_token(self):
+        # The first call on each further node needs the whole token.
+        for nodes, overlap, resent in (self.cluster.nodes[:1], 0, 0), (self.cluster.nodes, 2, 2):
+            self.use(nodes)
+            transaction, name = TransactionInParts(self, overlap), f"kept-{overlap}"
+            transaction.set(b"kept", b"x" * 2000)
+            self.assertEqual([transaction.next(name) for _ in range(30)], list(range(1, 31)))
+            self.assertEqual(transaction.resent, resent)
+            self.assertLess(max(map(len, transaction.parts[1:])), 200)
+            self.assertEqual(transaction.commit().writes, 31)
+            self.assertEqual(Transaction(self).next(name), 31)
+
+    def test_a_repeated_call_does_not_see_its_first_attempt(self):
+        self.use(self.cluster.nodes[:1])
+        transaction = TransactionInParts(self)
+        transaction.set(b"kept", b"x" * 2000)
+        step = {"next": {"name": "repeated", "create": True}}
+        self.assertFalse(self.call("Execute", position=transaction.position, steps=[step]).needs_token)
+        self.assertEqual((transaction.next("repeated"), transaction.resent), (1, 1))
+
+    def test_a_kept_transaction_can_read_more_than_one_call_may_hold(self):
+        self.use(self.cluster.nodes[:1])
+        keys = [b"big-%d" % number for number in range(66)]
+        for key in keys:
+            self.put(key, b"x" * VALUE_MAX)
+        transaction = TransactionInParts(self)
+        transaction.set(b"kept", b"y" * 2000)
+        self.assertEqual({len(transaction.get(key)) for key in keys}, {VALUE_MAX})
+        self.assertEqual((transaction.get(b"kept"), transaction.resent), (b"y" * 2000, 0))
+        self.call("DeleteRange", "Store", prefix=b"big-")
+
+    def test_commit_takes_the_last_sets(self):
+        transaction = TransactionInParts(self)
+        transaction.get(b"last-a")
+        transaction.set(b"last-a", b"1")
+        transaction.get(b"last-b")
+        last = {"set": {"key": b"last-b", "value": b"2"}}
+        for step in ({"get": {"key": b"k"}}, {"delete": {"key": b"k"}}, {"set": {"key": b"k", "if_absent": True}},
+                     {"set": {"key": b"k", "append_number": True}}, {"set": {"key": b"k", "ephemeral": True}},
+                     {"set": {"key": b"k", "expire_at_ms": 1_800_000_000}}, {"set": {}}, {"next": {"name": "n"}}):
+            self.refused("INVALID_ARGUMENT", transaction.commit, steps=[last, step])
+        self.refused("INVALID_ARGUMENT.*parts", Transaction(self).commit, steps=[last])
+        first, second, third = transaction.parts
+        for token in first + third, second + third, first + third + second, transaction.token[:-1]:
+            self.refused("INVALID_ARGUMENT.*token", self.call, "Commit", transaction=token)
+        self.refused("INVALID_ARGUMENT.*position", self.call, "Execute", position="12")
+        self.refused("INVALID_ARGUMENT.*begin", self.call, "Execute", begin=True, transaction=first)
+        self.assertEqual(self.stored(b"last-a"), b"")
+        self.assertEqual(transaction.commit(steps=[last]), transaction.commit(steps=[last]))
+        self.assertEqual((self.stored(b"last-a"), self.stored(b"last-b")), (b"1", b"2"))
 
     def test_guard_session_and_idempotency_key(self):
         token = json.loads(self.pawl("--format", "json", "lock", "job/lock"))["token"]
@@ -348,6 +422,17 @@ class Transactions(ApiTest):
             output, error = shell.communicate("increment contended 1\ncommit\n", timeout=90)
         self.assertEqual((output, shell.returncode, self.stored(b"contended")), ("1\n", 1, b"9"))
         self.assertRegex(error, "^conflict: .*run the transaction again")
+
+
+class BeforeFinalizing(ApiTest):
+    node_count = 1
+    flags = ["--bootstrap-level", "5"]
+
+    def test_tokens_are_those_that_the_last_release_reads(self):
+        reply = self.rest("POST /v1/transactions:execute", {"begin": True, "steps": [{"set": {"key": b64(b"k")}}]})
+        self.assertRegex(reply["transaction"], r"^t1\.")
+        self.assertFalse(reply.get("part"))
+        self.assertEqual(self.rest("POST /v1/transactions:commit", {"transaction": reply["transaction"]})["writes"], 1)
 
 
 if __name__ == "__main__":

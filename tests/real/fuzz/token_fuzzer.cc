@@ -17,15 +17,18 @@ namespace {
 void check_token(const std::string& token) {
   const auto decoded = decode_token(token);
   if (!decoded) return;
-  const auto again = decode_token(encode_token(*decoded));
-  if (!again || again->work.state().work.steps != decoded->work.state().work.steps) std::abort();
-  std::ignore = machine::validate(machine::Request{{}, decoded->work.commit(decoded->work.receipt(false))});
+  const auto again = decode_token(encode_token(decoded->transaction));
+  const transactions::Optimistic& work = decoded->transaction.work;
+  if (!again || again->transaction.work.state().work.steps != work.state().work.steps) std::abort();
+  std::ignore = machine::validate(machine::Request{{}, work.commit(work.receipt(false))});
 }
 
 void fuzz(std::string_view bytes) {
   check_token(std::string(bytes));
   const std::string body = absl::WebSafeBase64Escape(std::string(bytes));
   check_token(fmt::format("t1.{:08x}.{}", wire::crc32c(0, body), body));
+  check_token(fmt::format("t2.{:08x}.{}~", wire::crc32c(0, body), body));
+  std::ignore = decode_position(bytes);
   for (const std::size_t groups : {1U, 16U})
     if (const auto positions = client::decode_cursor(0, groups, bytes))
       if (positions->size() != groups || client::encode_cursor(0, *positions) != bytes) std::abort();
