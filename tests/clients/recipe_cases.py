@@ -83,8 +83,12 @@ class Recipes(Case):
             client.cancel(call)
 
     def test_mirror_lists_again_after_compaction(self):
-        space = self.driver.language
+        self.follow_through_a_compaction(self.driver.language)
 
+    def test_mirror_tells_its_changes(self):
+        self.follow_through_a_compaction(self.driver.language + ".changes", changes=True)
+
+    def follow_through_a_compaction(self, space, **options):
         def pawl(*words):
             self.servers.cluster.ask(*words).check_returncode()
 
@@ -97,7 +101,7 @@ class Recipes(Case):
 
         write("set in/a 1", "set in/b 1", "set out 1")
         proxy, client = self.proxied()
-        mirror = client.start("mirror", prefix="in/", space=space, timeout_ms=None)
+        mirror = client.start("mirror", prefix="in/", space=space, timeout_ms=None, **options)
         shows(a="1", b="1")
         write("delete in/a", "set in/c 1", "set out 2")
         shows(b="1", c="1")

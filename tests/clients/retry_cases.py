@@ -80,7 +80,7 @@ class Retries(Case):
     def test_cancellation_is_uncertain(self):
         proxy, client = self.proxied(self.endpoints[:1], attempt_timeout_ms=2 * TIMEOUT_MS)
         proxy.drop(Fault.SILENCE)
-        call = client.start("next", name=self.sequence(), timeout_ms=2 * TIMEOUT_MS)
+        call = client.start("next", name=self.sequence(), timeout_ms=2 * TIMEOUT_MS, cancellable=True)
         wait_for(lambda: proxy.dropped, "the node did not respond")
         client.cancel(call)
         self.assertIn(self.error_of(call).certainty, (MAY_HAVE_HAPPENED, None))

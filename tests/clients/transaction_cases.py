@@ -1,11 +1,12 @@
-"""What interactive transactions send: batches, delayed writes and the token of a retry."""
+"""What interactive transactions send: round trips, batches, delayed writes and tokens."""
 
 import collections
 import re
 import zlib
 
 from case import Case
-from drivers import TIMEOUT_MS
+from drivers import REST_LANGUAGES, TIMEOUT_MS
+from proxy import Fault
 
 
 class Transactions(Case):
@@ -17,13 +18,55 @@ class Transactions(Case):
         self.client("set", key=self.prefix + suffix, value="0")
         return self.prefix + suffix
 
+    def round_trips(self, proxy, call):
+        """Returns the call's result, and how many requests it made."""
+        responses = []
+        proxy.faults = iter(lambda: responses.append(None), "never")
+        result = call()
+        is_rest = self.driver.language in REST_LANGUAGES
+        return result, proxy.requests.count(b"POST /v1/transactions") if is_rest else len(responses)
+
+    def updates(self, count):
+        """Steps that read each key, write it and read the previous one again, and the values that they read."""
+        keys = [f"{self.prefix}{count}.{it:03}" for it in range(count)]
+        steps = [step for at, key in enumerate(keys)
+                 for step in ({"key": key}, {"key": key, "value": key * 5}, {"key": keys[max(at - 1, 0)]})]
+        return steps, [value for at in range(count) for value in (None, keys[max(at - 1, 0)] * 5)]
+
+    def test_transfer_takes_three_round_trips(self):
+        source, target = self.short_counter("a"), self.short_counter("b")
+        proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
+        result, count = self.round_trips(proxy, lambda: client.transfer(source, target).result())
+        self.assertEqual(result["value"], "1")
+        self.assertIn(count, (2, 3))
+        self.assertEqual([self.client("get", key=it)["value"] for it in (source, target)], ["-1", "1"])
+
+    def test_transaction_costs_its_size(self):
+        sizes = []
+        for count in 20, 80:
+            proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
+            steps, values = self.updates(count)
+            self.assertEqual(client("steps", steps=steps)["values"], values)
+            sizes.append(len(proxy.requests))
+        self.assertLess(sizes[1], 5 * sizes[0])
+
+    def test_large_transaction_goes_on_at_other_nodes(self):
+        proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
+        proxy.faults = iter(([None] * 9 + [Fault.CUT]) * 4)
+        steps, values = self.updates(25)
+        self.assertEqual(client("steps", steps=steps)["values"], values)
+        self.assertEqual(proxy.dropped, 4)
+        written = [[it["key"], it["value"]] for it in steps if "value" in it]
+        self.assertEqual(self.client("scan", prefix=self.prefix, page=100)["items"], written)
+
     def test_steps_are_batched(self):
         keys = [self.short_counter(str(it)) for it in range(20)]
         proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
         steps = [{"key": keys[0], "value": "new"}] + [{"key": key} for key in keys]
-        self.assertEqual(client("steps", steps=steps, batch=True)["values"], ["new"] + ["0"] * 19)
+        result, count = self.round_trips(proxy, lambda: client("steps", steps=steps, batch=True))
+        self.assertEqual(result["values"], ["new"] + ["0"] * 19)
         self.assertEqual(self.client("get", key=keys[0])["value"], "new")
-        self.assertEqual(sum(tokens_sent(proxy).values()), 2, "one execute and one commit")
+        self.assertEqual(count, 2, "one execute and one commit")
 
     def test_blind_writes_are_batched(self):
         items = [[f"{self.name}{it:03}", f"{it:03}" + "." * 997] for it in range(250)]
@@ -54,5 +97,4 @@ class Transactions(Case):
 
 
 def tokens_sent(proxy):
-    """With short keys and values, only a token is such a long run of URL-safe base64."""
-    return collections.Counter(re.findall(rb"[\w-]{60,}", bytes(proxy.requests)))
+    return collections.Counter(re.findall(rb"(?:t\d\.\w{8}\.[\w-]+~?)+", bytes(proxy.requests)))

@@ -45,9 +45,13 @@ ClientResult<machine::Transacted> Client::txn(machine::Transaction transaction,
   return run<machine::Transacted>(std::move(transaction), options);
 }
 
+/// Of a scan that names no limit.
+constexpr std::uint32_t kScanPageKeys = 1000;
+
 ClientResult<std::uint64_t> Client::scan(store::ScanKeysRequest request,
                                          const std::function<bool(const store::KeyValue&)>& visit,
                                          const CallOptions& options) const {
+  if (request.limit == 0) request.limit = kScanPageKeys;
   do {
     const auto page = call(request, options);
     if (!page) return std::unexpected(page.error());

@@ -3,6 +3,7 @@
 #include "core/wire/api.h"
 #include "core/wire/transactions.pb.h"
 #include "real/clients/cpp/client.h"
+#include "real/clients/cpp/internal/transaction_token.h"
 #include "real/clients/cpp/internal/transport.h"
 #include "real/clients/cpp/internal/write_buffer.h"
 
@@ -40,7 +41,10 @@ class InteractiveTransaction final : public ClientOperations {
       : transport_(transport),
         policy_(transport.policy(options)),
         commit_policy_(policy_),
-        has_own_key_(!options.idempotency_key) {
+        has_own_key_(!options.idempotency_key),
+        token_([this](const char* method, const auto& request, auto& reply) {
+          return transport_.unary(method, request, reply, policy_);
+        }) {
     commit_policy_.idempotency_key = has_own_key_ ? transport.new_key() : *options.idempotency_key;
     client::set_guard(options, commit_);
   }
@@ -50,7 +54,7 @@ class InteractiveTransaction final : public ClientOperations {
     if (!has_pins_) return;
     v1::RollbackRequest request;
     v1::RollbackReply reply;
-    request.set_transaction(token_);
+    request.set_transaction(token_.whole());
     (void)transport_.unary("/pawl.v1.Transactions/Rollback", request, reply,
                            transport_.policy({.timeout = std::chrono::milliseconds(100)}));
   }
@@ -59,7 +63,8 @@ class InteractiveTransaction final : public ClientOperations {
     while (true) {
       if (const auto begun = begin(); !begun) return std::unexpected(begun.error());
       const auto status = run_body(body);
-      if (status && !step_error_ && !buffer_.steps().empty()) (void)send({});
+      const bool needs_execute = !token_.has_begun() || !buffer_.steps().empty();
+      if (status && !step_error_ && !token_.is_in_parts() && needs_execute) (void)send({});
       if (has_conflict_) continue;
       if (!status) return std::unexpected(status.error());
       if (step_error_) return std::unexpected(*step_error_);
@@ -79,21 +84,19 @@ class InteractiveTransaction final : public ClientOperations {
   }
 
   ClientResult<void> begin() {
-    v1::BeginRequest request;
-    v1::BeginReply reply;
-    request.set_retry(token_);
-    auto status = transport_.unary("/pawl.v1.Transactions/Begin", request, reply, policy_);
-    if (!status) return status;
-    has_pins_ = !token_.empty();
+    if (auto status = token_.begin_again(); !status) return status;
+    has_pins_ = token_.has_begun();
     has_conflict_ = false;
     step_error_.reset();
     buffer_ = {};
-    token_ = reply.transaction();
     return {};
   }
 
   ClientResult<std::uint64_t> commit() {
-    commit_.set_transaction(token_);
+    commit_.set_transaction(token_.whole());
+    commit_.clear_steps();
+    for (const machine::Step& step : buffer_.steps())
+      if (!encode_step(step, *commit_.add_steps())) return client::invalid("names must be UTF-8");
     v1::CommitReply reply;
     const auto status = transport_.with_key(
         commit_policy_.idempotency_key, has_own_key_, policy_, [&](const std::string& key) {
@@ -133,17 +136,15 @@ class InteractiveTransaction final : public ClientOperations {
   /// Sends the sets that were held back, and then these steps. Returns one response for each of the latter.
   ClientResult<std::vector<machine::StepAnswer>> send(const std::vector<machine::Step>& steps) const {
     v1::ExecuteRequest request;
-    v1::ExecuteReply reply;
-    request.set_transaction(token_);
     for (const auto* part : {&buffer_.steps(), &steps})
       for (const machine::Step& step : *part)
         if (!encode_step(step, *request.add_steps()))
           return fail(client::invalid("names must be UTF-8").error());
-    const auto status = transport_.unary("/pawl.v1.Transactions/Execute", request, reply, policy_);
-    if (!status) return fail(status.error());
+    const auto reply = token_.execute(std::move(request));
+    if (!reply) return fail(reply.error());
     std::vector<machine::StepAnswer> answers;
-    for (int i = static_cast<int>(buffer_.steps().size()); i < reply.results_size(); ++i) {
-      auto answer = decode_step(reply.results(i));
+    for (int i = static_cast<int>(buffer_.steps().size()); i < reply->results_size(); ++i) {
+      auto answer = decode_step(reply->results(i));
       if (answer)
         machine::add_step_answer(*std::move(answer), answers);
       else if (answer.error().code == ErrorCode::NotFound)
@@ -153,7 +154,6 @@ class InteractiveTransaction final : public ClientOperations {
     }
     if (answers.size() != steps.size())
       return fail({ErrorCode::Unsupported, "the node's response is incomplete"});
-    token_ = reply.transaction();
     buffer_.sent(steps, answers);
     return answers;
   }
@@ -173,7 +173,7 @@ class InteractiveTransaction final : public ClientOperations {
   v1::CommitRequest commit_;
   bool has_pins_ = false;
   mutable client::WriteBuffer buffer_;
-  mutable std::string token_;
+  mutable client::TransactionToken token_;
   mutable bool has_conflict_ = false;
   mutable std::optional<ClientError> step_error_;
 };

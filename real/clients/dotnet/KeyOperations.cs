@@ -152,7 +152,7 @@ public sealed record ScanKeys() : PawlOperation<PawlScanPage>("scan", new("GET",
     /// <summary>Only keys before this one.</summary>
     public PawlBytes? End { get; init; }
 
-    /// <summary>The page size, up to 10,000; 0 means 100.</summary>
+    /// <summary>The page size, up to 10,000; 0 means 100, or 1,000 in a client's Scan.</summary>
     public int Limit { get; init; }
 
     /// <summary>Reads at this earlier revision.</summary>

@@ -41,6 +41,7 @@ public sealed partial class PawlClient
     public async IAsyncEnumerable<PawlEntry> Scan(ScanKeys keys,
         PawlCallOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        if (keys.Limit == 0) keys = keys with { Limit = 1000 };
         while (true)
         {
             var page = await Execute(keys, options, cancellationToken).ConfigureAwait(false);

@@ -38,10 +38,10 @@ public sealed partial class PawlClient
         string? retry = null;
         while (true)
         {
-            var transaction = new PawlTransaction(this, deadline, cancellationToken);
+            var transaction = new PawlTransaction(this, deadline, retry, cancellationToken);
             try
             {
-                await transaction.Begin(retry).ConfigureAwait(false);
+                if (retry is not null) await transaction.BeginAgain().ConfigureAwait(false);
                 var result = await body(transaction).ConfigureAwait(false);
                 await transaction.Commit(options).ConfigureAwait(false);
                 return result;

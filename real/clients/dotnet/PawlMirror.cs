@@ -29,9 +29,32 @@ public sealed class PawlMirror : IAsyncDisposable
     {
         while (true)
         {
-            var seen = Current();
-            yield return seen.Entries;
-            await Task.WhenAny(seen.Replaced.Task, following).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var (entries, replaced, _) = Current().Parts;
+            yield return entries;
+            await Task.WhenAny(replaced, following).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Yields all entries at once, and then those that have changed, with null for a deleted key. A slow reader gets
+    /// several changes together.
+    /// </summary>
+    public async IAsyncEnumerable<IReadOnlyDictionary<PawlBytes, PawlEntry?>> Changes(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var (all, _, next) = Current().Parts;
+        yield return all.ToDictionary(pair => pair.Key, pair => (PawlEntry?)pair.Value);
+        while (true)
+        {
+            await Task.WhenAny(next, following).WaitAsync(cancellationToken).ConfigureAwait(false);
+            _ = Current();
+            var changes = new Dictionary<PawlBytes, PawlEntry?>();
+            while (next.IsCompleted)
+            {
+                (var batch, next) = await next.ConfigureAwait(false);
+                foreach (var (key, entry) in batch) changes[key] = entry;
+            }
+            if (changes.Count > 0) yield return changes;
         }
     }
 
@@ -84,7 +107,12 @@ public sealed class PawlMirror : IAsyncDisposable
             foreach (var entry in page.Entries) entries[entry.Key] = entry;
             request = request with { Start = page.Next, Revision = page.Revision };
             if (!page.Next.Memory.IsEmpty) continue;
-            Publish(entries);
+            var before = content.Entries;
+            var changes = new Dictionary<PawlBytes, PawlEntry?>();
+            foreach (var key in before.Keys.Where(key => !entries.ContainsKey(key))) changes[key] = null;
+            foreach (var (key, entry) in entries)
+                if (before.GetValueOrDefault(key) != entry) changes[key] = entry;
+            Publish(entries, changes);
             return page.Revision;
         }
     }
@@ -95,24 +123,37 @@ public sealed class PawlMirror : IAsyncDisposable
         var entries = content.Entries.ToBuilder();
         await foreach (var batch in client.WatchBatches(watch, default, stop.Token).ConfigureAwait(false))
         {
+            var changes = new Dictionary<PawlBytes, PawlEntry?>();
             foreach (var (deleted, entry, _) in batch.Events)
             {
+                changes[entry.Key] = deleted ? null : entry;
                 if (deleted) entries.Remove(entry.Key);
                 else entries[entry.Key] = entry;
             }
-            if (batch.Events.Count > 0) Publish(entries);
+            if (batch.Events.Count > 0) Publish(entries, changes);
         }
     }
 
-    private void Publish(ImmutableDictionary<PawlBytes, PawlEntry>.Builder entries)
+    private void Publish(ImmutableDictionary<PawlBytes, PawlEntry>.Builder entries,
+        Dictionary<PawlBytes, PawlEntry?> changes)
     {
         var previous = content;
         content = new(entries.ToImmutable());
         previous.Replaced.SetResult();
+        previous.Updated.SetResult(new(changes, content.Updated.Task));
     }
+
+    /// <summary>Only readers of the changes refer to those before the latest.</summary>
+    private sealed record Update(Dictionary<PawlBytes, PawlEntry?> Changes, Task<Update> Next);
 
     private sealed record Content(ImmutableDictionary<PawlBytes, PawlEntry> Entries)
     {
         public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource<Update> Updated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>A reader that kept the whole record would keep all later updates in memory.</summary>
+        public (ImmutableDictionary<PawlBytes, PawlEntry>, Task, Task<Update>) Parts =>
+            (Entries, Replaced.Task, Updated.Task);
     }
 }

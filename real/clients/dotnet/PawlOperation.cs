@@ -52,4 +52,5 @@ public sealed class PawlResults
     }
 }
 
-internal sealed record StepsReply(JsonElement[] Results, bool TookElse, string Transaction);
+internal sealed record StepsReply(JsonElement[] Results, bool TookElse, string Transaction, string? Part,
+    string? Position, bool NeedsToken);

@@ -10,16 +10,20 @@ public sealed class PawlTransaction
     private readonly Deadline deadline;
     private readonly CancellationToken cancel;
     private readonly WriteBuffer buffer = new();
+    private readonly TransactionToken token;
     private Task latest = Task.CompletedTask;
     private PawlException? conflict;
     /// <summary>The function can catch it, and the commit would then lack that write.</summary>
     private Exception? failedWrite;
     private bool hasEnded;
 
-    internal PawlTransaction(PawlClient client, Deadline deadline, CancellationToken cancel) =>
+    internal PawlTransaction(PawlClient client, Deadline deadline, string? retry, CancellationToken cancel)
+    {
         (this.client, this.deadline, this.cancel) = (client, deadline, cancel);
+        token = new((verb, message) => Call(verb, message), retry);
+    }
 
-    internal string Token { get; private set; } = "";
+    internal string? Token => token.Whole;
 
     internal bool HasConflict => conflict is not null;
 
@@ -43,10 +47,10 @@ public sealed class PawlTransaction
     /// <summary>Runs several operations in one request.</summary>
     public Task<PawlResults> ExecuteBatch(params PawlOperation[] operations) => InTurn(() => Send(operations));
 
-    internal Task Begin(string? retry) => InTurn(async () =>
+    internal Task BeginAgain() => InTurn(async () =>
     {
-        Token = retry ?? ""; // For the next run, if this request conflicts.
-        return Token = (await Call("Begin", new { retry }).ConfigureAwait(false)).Transaction;
+        await token.BeginAgain().ConfigureAwait(false);
+        return true;
     });
 
     internal Task Commit(PawlCallOptions options) => InTurn(async () =>
@@ -56,8 +60,9 @@ public sealed class PawlTransaction
             throw new PawlException((failedWrite as PawlException)?.Code ?? PawlErrorCode.InvalidArgument,
                 PawlCertainty.DidNotHappen, $"nothing was committed, because a write failed: {failedWrite.Message}",
                 failedWrite);
-        if (buffer.Steps.Count > 0) await Send().ConfigureAwait(false);
-        return await Call("Commit", new { transaction = Token }, options).ConfigureAwait(false);
+        if (!token.IsInParts && (buffer.Steps.Count > 0 || Token is null)) await Send().ConfigureAwait(false);
+        var steps = buffer.Steps.Count > 0 ? buffer.Steps.Select(step => step.ToStep()) : null;
+        return await Call("Commit", new { transaction = Token, steps }, options).ConfigureAwait(false);
     });
 
     /// <summary>Only a rerun has pins, and they expire after a second anyway.</summary>
@@ -87,9 +92,8 @@ public sealed class PawlTransaction
     private async Task<PawlResults> Flush(PawlOperation[] operations)
     {
         var steps = buffer.Steps.Concat(operations).Select(step => step.ToStep());
-        var reply = await Call("Execute", new { transaction = Token, steps }).ConfigureAwait(false);
-        var results = new PawlResults(operations, reply with { Results = reply.Results[buffer.Steps.Count..] });
-        Token = reply.Transaction;
+        var reply = await token.Execute(steps).ConfigureAwait(false);
+        var results = new PawlResults(operations, reply with { Results = (reply.Results ?? [])[buffer.Steps.Count..] });
         buffer.Sent(operations, results);
         return results;
     }

@@ -1,8 +1,8 @@
 namespace Pawl.Client;
 
 /// <summary>
-/// Holds back the plain sets of a transaction, because each request carries all earlier writes in its token. A set is
-/// held back only if its result is known, so the result does not depend on when it is sent.
+/// Holds back the plain sets of a transaction, to send them with its next request. A set is held back only if its
+/// result is known, so the result does not depend on when it is sent.
 /// </summary>
 internal sealed class WriteBuffer
 {

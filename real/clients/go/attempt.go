@@ -99,10 +99,14 @@ func readResponse(response *http.Response, reply any) error {
 		start, _ := io.ReadAll(io.LimitReader(response.Body, 64))
 		return otherPortOr(string(start), fmt.Errorf("HTTP status %d without JSON", response.StatusCode))
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax))
-	if err != nil {
+	var buffer bytes.Buffer
+	if size := response.ContentLength; size > 0 && size <= responseBytesMax {
+		buffer.Grow(int(size) + bytes.MinRead)
+	}
+	if _, err := buffer.ReadFrom(io.LimitReader(response.Body, responseBytesMax)); err != nil {
 		return networkError(err)
 	}
+	body := buffer.Bytes()
 	if reply == nil {
 		reply = &struct{}{}
 	}
@@ -111,9 +115,9 @@ func readResponse(response *http.Response, reply any) error {
 	}
 	// A missing key and a false condition are HTTP errors that contain an ordinary result.
 	refusal := parseError(body, response.StatusCode)
-	var nested struct{ Response wireMessage }
+	var nested struct{ Response wireRaw }
 	if _, ok := refusal.(*Error); ok && wireUnmarshal(body, &nested) == nil && nested.Response != nil {
-		return wireDecode(nested.Response, reply)
+		return wireUnmarshal(nested.Response, reply)
 	}
 	return refusal
 }

@@ -11,7 +11,6 @@ import (
 )
 
 const (
-	beginRoute        = "POST transactions:begin"
 	bufferBytesMax    = 1 << 20
 	stepOverheadBytes = 64
 	pinLifetime       = time.Second
@@ -27,7 +26,7 @@ type Tx struct {
 	client *Client
 
 	mu          sync.Mutex
-	token       string // From the latest response.
+	token       txToken
 	buffer      []Step
 	bufferBytes int
 	err         error // A conflict, or the end of the run.
@@ -43,41 +42,46 @@ func (c *Client) RunTx(ctx context.Context, body func(context.Context, *Tx) erro
 	var retry string
 	var pauses backoff
 	for {
-		var begun struct{ Transaction string }
-		err := c.invoke(ctx, call{route: beginRoute, message: wireMessage{"retry": retry}, reply: &begun})
-		if errors.Is(err, ErrConflict) {
-			sleep(ctx, pauses.next())
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		tx := &Tx{client: c, token: begun.Transaction}
+		tx := &Tx{client: c, token: txToken{client: c}}
 		tx.Operations = Operations{tx}
-		if retry, err = tx.run(ctx, body, commit, retry != ""); retry == "" {
+		// With the last token of a run that met a conflict, the node pins what that run used.
+		if retry != "" {
+			token, err := c.begin(ctx, retry)
+			if errors.Is(err, ErrConflict) {
+				sleep(ctx, pauses.next())
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			tx.token.parts = []string{token}
+		}
+		hasConflict, err := tx.run(ctx, body, commit, retry != "")
+		if !hasConflict {
 			return err
+		}
+		if retry = tx.token.whole(); retry == "" {
+			sleep(ctx, pauses.next())
 		}
 	}
 }
 
-// run returns the last token after a conflict, even if body hid that. With it, the node pins what this run used.
+// run reports a conflict even if body hid it.
 func (t *Tx) run(
 	ctx context.Context, body func(context.Context, *Tx) error, commit *write, hasPins bool,
-) (retry string, err error) {
+) (hasConflict bool, err error) {
 	defer func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if errors.Is(t.err, ErrConflict) {
-			retry = t.token
-		} else if hasPins && err != nil {
-			go t.client.releasePins(t.token)
+		if hasConflict = errors.Is(t.err, ErrConflict); !hasConflict && hasPins && err != nil {
+			go t.client.releasePins(t.token.whole())
 		}
 		t.err = errTxEnded()
 	}()
 	if err := body(ctx, t); err != nil {
-		return "", err
+		return false, err
 	}
-	return "", t.commit(ctx, commit)
+	return false, t.commit(ctx, commit)
 }
 
 func errTxEnded() *Error { return newError(ErrClosed, "the transaction has ended") }
@@ -95,10 +99,15 @@ func (t *Tx) commit(ctx context.Context, w *write) error {
 	if t.failedWrite != nil {
 		return fmt.Errorf("nothing was committed, because a write failed: %w", t.failedWrite)
 	}
-	if _, err := flush[struct{}](ctx, t); err != nil {
-		return err
+	if t.err != nil || !t.token.isInParts && (len(t.buffer) > 0 || len(t.token.parts) == 0) {
+		if _, err := t.flush(ctx); err != nil {
+			return err
+		}
 	}
-	message := wireMessage{"transaction": t.token}
+	message := wireMessage{"transaction": t.token.whole()}
+	if len(t.buffer) > 0 {
+		message["steps"] = encodeSteps(t.buffer)
+	}
 	err := t.client.invoke(ctx, call{route: "POST transactions:commit", message: message, write: w})
 	if t.err = err; err == nil {
 		t.err = errTxEnded()
@@ -110,8 +119,20 @@ func (t *Tx) commit(ctx context.Context, w *write) error {
 func (t *Tx) ExecuteBatch(ctx context.Context, steps ...Step) ([]StepResult, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	results, err := flush[StepResult](ctx, t, steps...)
-	return results, t.noteFailure(err, steps...)
+	if len(steps) == 0 && len(t.buffer) == 0 {
+		return nil, t.err
+	}
+	encoded, err := t.flush(ctx, steps...)
+	if err != nil {
+		return nil, t.noteFailure(err, steps...)
+	}
+	results := make([]StepResult, len(encoded))
+	for i := range results {
+		if wireUnmarshal(encoded[i], &results[i]) != nil {
+			return nil, t.noteFailure(errMalformedResult(), steps...)
+		}
+	}
+	return results, nil
 }
 
 // noteFailure returns err. The body can ignore it, and the commit would then lack the writes among the steps.
@@ -138,14 +159,14 @@ func (t *Tx) execute(ctx context.Context, step Step, options []WriteOption, repl
 		*reply.(*WriteResult) = WriteResult{Applied: true}
 		return nil
 	}
-	results, err := flush[wireMessage](ctx, t, step)
+	results, err := t.flush(ctx, step)
 	if err != nil {
 		return t.noteFailure(err, step)
 	}
 	return decodeOnlyResult(results, reply)
 }
 
-// tryBuffer delays a blind write, because each request carries all earlier writes in its token.
+// tryBuffer delays a blind write, to send it with the next request.
 func (t *Tx) tryBuffer(set SetOp) bool {
 	blind := SetOp{Space: set.Space, Key: set.Key, Value: set.Value, TTL: set.TTL, Session: set.Session}
 	total := t.bufferBytes + len(set.Key) + len(set.Value) + stepOverheadBytes
@@ -158,26 +179,17 @@ func (t *Tx) tryBuffer(set SetOp) bool {
 }
 
 // flush sends the buffer and the steps, and returns the results of the steps. A failure keeps the buffer.
-func flush[Result any](ctx context.Context, t *Tx, steps ...Step) ([]Result, error) {
-	all := append(t.buffer, steps...)
-	if t.err != nil || len(all) == 0 {
+func (t *Tx) flush(ctx context.Context, steps ...Step) ([]wireRaw, error) {
+	if t.err != nil {
 		return nil, t.err
 	}
-	var reply struct {
-		Transaction string
-		Results     []Result
-	}
-	message := wireMessage{"transaction": t.token, "steps": encodeSteps(all)}
-	err := t.client.invoke(ctx, call{route: "POST transactions:execute", message: message, reply: &reply})
+	results, err := t.token.execute(ctx, append(t.buffer, steps...))
 	if errors.Is(err, ErrConflict) {
 		t.err = err
 	}
 	if err != nil {
 		return nil, err
 	}
-	if len(reply.Results) != len(all) {
-		return nil, errMalformedResult()
-	}
-	t.token, t.buffer, t.bufferBytes = reply.Transaction, nil, 0
-	return reply.Results[len(all)-len(steps):], nil
+	t.buffer, t.bufferBytes = nil, 0
+	return results[len(results)-len(steps):], nil
 }

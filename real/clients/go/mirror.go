@@ -1,6 +1,7 @@
 package pawl
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"sync"
@@ -22,12 +23,21 @@ type Mirror struct {
 	mu      sync.RWMutex
 	entries map[string]Entry
 	err     error
-	changed chan struct{} // Closed and replaced at each change.
+	version *mirrorVersion
 }
+
+// mirrorVersion is one state of a mirror. Only readers refer to those before the latest.
+type mirrorVersion struct {
+	outdated  chan struct{} // Closed once the other fields are set.
+	changes   map[string]*Entry
+	successor *mirrorVersion
+}
+
+func newMirrorVersion() *mirrorVersion { return &mirrorVersion{outdated: make(chan struct{})} }
 
 // Mirror returns when it has listed the keys. The copy then follows them until ctx ends or it is closed.
 func (c *Client) Mirror(ctx context.Context, op MirrorOp) (*Mirror, error) {
-	m := &Mirror{client: c, op: op, changed: make(chan struct{})}
+	m := &Mirror{client: c, op: op, version: newMirrorVersion()}
 	m.ctx, m.cancel = c.whileOpen(ctx)
 	revision, err := m.list()
 	if err != nil {
@@ -66,15 +76,68 @@ func (m *Mirror) Snapshots(ctx context.Context) *Cursor[map[string]Entry] {
 			}
 		}
 		page = make([]map[string]Entry, 1)
-		page[0], changed, err = m.snapshot()
+		var version *mirrorVersion
+		if page[0], version, err = m.snapshot(); err == nil {
+			changed = version.outdated
+		}
 		return page, true, err
 	}}
+}
+
+// Changes yields all entries at once, and then those that have changed, with nil for a deleted key. A slow reader gets
+// several changes together.
+func (m *Mirror) Changes(ctx context.Context) *Cursor[map[string]*Entry] {
+	var seen *mirrorVersion
+	return &Cursor[map[string]*Entry]{fetch: func() ([]map[string]*Entry, bool, error) {
+		if seen == nil {
+			entries, version, err := m.snapshot()
+			seen = version
+			return []map[string]*Entry{differences(nil, entries)}, true, err
+		}
+		changes := map[string]*Entry{}
+		for len(changes) == 0 {
+			select {
+			case <-seen.outdated:
+			case <-ctx.Done():
+				return nil, false, m.client.interrupted(ctx, nil)
+			}
+			m.mu.RLock()
+			latest, err := m.version, m.err
+			m.mu.RUnlock()
+			if err != nil {
+				return nil, false, err
+			}
+			for ; seen != latest; seen = seen.successor {
+				for key, entry := range seen.changes {
+					changes[key] = entry
+				}
+			}
+		}
+		return []map[string]*Entry{changes}, true, nil
+	}}
+}
+
+func differences(before, after map[string]Entry) map[string]*Entry {
+	changes := map[string]*Entry{}
+	for key := range before {
+		if _, ok := after[key]; !ok {
+			changes[key] = nil
+		}
+	}
+	for key, entry := range after {
+		// In another cluster, the same revision can have another value.
+		if old, ok := before[key]; !ok || old.Revision != entry.Revision || !bytes.Equal(old.Value, entry.Value) {
+			changed := entry
+			changes[key] = &changed
+		}
+	}
+	return changes
 }
 
 // Close ends the mirror with [ErrClosed].
 func (m *Mirror) Close() { m.end(newError(ErrClosed, "the mirror is closed")) }
 
-func (m *Mirror) snapshot() (map[string]Entry, <-chan struct{}, error) {
+func (m *Mirror) snapshot() (map[string]Entry, *mirrorVersion, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	if m.err != nil {
@@ -84,7 +147,7 @@ func (m *Mirror) snapshot() (map[string]Entry, <-chan struct{}, error) {
 	for key, entry := range m.entries {
 		entries[key] = entry
 	}
-	return entries, m.changed, nil
+	return entries, m.version, nil
 }
 
 func (m *Mirror) keepCurrent(revision uint64) {
@@ -105,12 +168,15 @@ func (m *Mirror) keepCurrent(revision uint64) {
 // list replaces the whole content, because deletions may have been missed.
 func (m *Mirror) list() (revision uint64, err error) {
 	entries := map[string]Entry{}
-	scan := m.client.Scan(m.ctx, ScanOp{Space: m.op.Space, Prefix: m.op.Prefix, PageSize: 1000})
+	scan := m.client.Scan(m.ctx, ScanOp{Space: m.op.Space, Prefix: m.op.Prefix})
 	for scan.Next() {
 		entries[scan.Value().Key] = scan.Value()
 	}
 	if scan.Err() == nil {
-		m.change(func() { m.entries = entries })
+		m.change(func() (changes map[string]*Entry) {
+			changes, m.entries = differences(m.entries, entries), entries
+			return changes
+		})
 	}
 	return scan.Revision(), scan.Err()
 }
@@ -126,31 +192,39 @@ func (m *Mirror) follow(revision uint64) error {
 		if len(events) == 0 {
 			continue
 		}
-		m.change(func() {
-			for _, event := range events {
+		m.change(func() map[string]*Entry {
+			changes := map[string]*Entry{}
+			for i, event := range events {
 				if event.Deleted {
 					delete(m.entries, event.Entry.Key)
+					changes[event.Entry.Key] = nil
 				} else {
 					m.entries[event.Entry.Key] = event.Entry
+					changes[event.Entry.Key] = &events[i].Entry
 				}
 			}
+			return changes
 		})
 	}
 	return err
 }
 
 func (m *Mirror) end(err error) {
-	m.change(func() { m.entries, m.err = nil, err })
+	m.change(func() map[string]*Entry {
+		m.entries, m.err = nil, err
+		return nil
+	})
 	m.cancel()
 }
 
 // change does nothing after the end.
-func (m *Mirror) change(apply func()) {
+func (m *Mirror) change(apply func() map[string]*Entry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.err == nil {
-		apply()
-		close(m.changed)
-		m.changed = make(chan struct{})
+		previous := m.version
+		m.version = newMirrorVersion()
+		previous.changes, previous.successor = apply(), m.version
+		close(previous.outdated)
 	}
 }

@@ -42,7 +42,7 @@ func (c *Client) callRoute(ctx context.Context, route string, message any, optio
 func (c *Client) execute(ctx context.Context, step Step, options []WriteOption, reply any) error {
 	// The route of a set has IfValue in its URL, whose length is limited.
 	if set, ok := step.(SetOp); ok && len(set.IfValue) > keyBytesMax {
-		result, err := request[struct{ Results []wireMessage }](ctx, c, txnRoute,
+		result, err := request[struct{ Results []wireRaw }](ctx, c, txnRoute,
 			wireMessage{"steps": encodeSteps([]Step{step})}, options)
 		if err != nil {
 			return err
@@ -66,16 +66,18 @@ func encodeSteps(steps []Step) []wireMessage {
 }
 
 // decodeOnlyResult returns a step's result as if the step had been a call.
-func decodeOnlyResult(results []wireMessage, reply any) error {
+func decodeOnlyResult(results []wireRaw, reply any) error {
 	var failed struct{ Error *Error }
-	if len(results) == 1 && wireDecode(results[0], &failed) == nil {
+	if len(results) == 1 && wireUnmarshal(results[0], &failed) == nil {
 		if failed.Error != nil {
 			return failed.Error
 		}
-		for _, value := range results[0] {
-			if message, ok := value.(wireMessage); ok && wireDecode(message, reply) == nil {
-				return nil
-			}
+		isDecoded := false
+		err := wireFields(results[0], func(value wireRaw) {
+			isDecoded = isDecoded || wireUnmarshal(value, reply) == nil
+		})
+		if err == nil && isDecoded {
+			return nil
 		}
 	}
 	return errMalformedResult()

@@ -2,11 +2,17 @@ package pawl
 
 import "context"
 
+// A scan that names no page size starts with a smaller page, in case its caller needs only the first keys.
+const (
+	firstPageSize = 1000
+	pageSizeMax   = 10_000
+)
+
 // ScanOp lists keys in byte order: those that have the prefix, from Start on and before End.
 type ScanOp struct {
 	Space              string
 	Prefix, Start, End string `wire:",bytes"`
-	PageSize           int    `wire:"limit"` // 100 by default, at most 10,000.
+	PageSize           int    `wire:"limit"` // At most 10,000. By default 100, but more in a client's Scan.
 	Revision           uint64 // Reads at this earlier revision.
 	AsOf               uint64 // Reads at this earlier timestamp.
 	OmitValues         bool
@@ -41,10 +47,18 @@ func (s *Scanner) Revision() uint64 { return s.revision }
 // Scan iterates over all pages of a scan.
 func (o Operations) Scan(ctx context.Context, op ScanOp) *Scanner {
 	_, hasSnapshot := o.executor.(*Tx)
+	// In a transaction, a larger page would also conflict with more writes.
+	grows := op.PageSize == 0 && !hasSnapshot
+	if grows {
+		op.PageSize = firstPageSize
+	}
 	s := &Scanner{}
 	s.fetch = func() ([]Entry, bool, error) {
 		page, err := o.ScanPage(ctx, op)
 		op.Start = page.Next
+		if grows {
+			op.PageSize = pageSizeMax
+		}
 		if s.revision == 0 {
 			s.revision = page.Revision
 		}

@@ -404,7 +404,9 @@ void serve(const std::string& line) {
   const Json in = Json::parse(line);
   Json out{{"id", in.at("id")}};
   try {
-    out["ok"] = dispatch(in, running.add(in["id"])->get_token());
+    const std::stop_token stop = running.add(in["id"])->get_token();
+    for (int left = in.value("repeat", 1); left > 1; --left) dispatch(in, stop);
+    out["ok"] = dispatch(in, stop);
   } catch (const std::bad_expected_access<ClientError>& failure) {
     out["error"] = json_of(failure.error());
   } catch (const std::exception& failure) {

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -23,16 +25,20 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import pawl.client.ErrorCode;
 import pawl.client.LockOptions;
+import pawl.client.Mirror;
 import pawl.client.PawlClient;
 import pawl.client.PawlException;
 import pawl.client.PawlLock;
 import pawl.client.Transaction;
 import pawl.client.api.AppendStreamRequest;
 import pawl.client.api.Bytes;
+import pawl.client.api.CompactRequest;
 import pawl.client.api.CreateStreamRequest;
+import pawl.client.api.DeleteKeyRequest;
 import pawl.client.api.DeleteRangeRequest;
 import pawl.client.api.Event;
 import pawl.client.api.GetKeyRequest;
+import pawl.client.api.KeyValue;
 import pawl.client.api.ListLocksRequest;
 import pawl.client.api.NextRequest;
 import pawl.client.api.ReadStreamRequest;
@@ -86,6 +92,63 @@ public final class ApiTest {
         var calls = LongStream.range(0, 300).mapToObj(it -> patient.next("orders")).toList();
         assertEquals(LongStream.rangeClosed(1, 300).boxed().toList(),
             calls.stream().map(CompletableFuture::join).sorted().toList());
+    }
+
+    @Test
+    void callsAndLocksStartFewThreads(PawlClient pawl) throws InterruptedException {
+        var patient = pawl.withTimeout(Duration.ofMinutes(2));
+        patient.set("a", "1");
+        long started = ManagementFactory.getThreadMXBean().getTotalStartedThreadCount();
+        for (int i = 0; i < 100; i++) {
+            patient.get("a").orElseThrow();
+            patient.async().get("a").join().orElseThrow();
+        }
+        var names = LongStream.range(0, 40).mapToObj(it -> LockOptions.named("job/" + it)).toList();
+        var locks = names.stream().map(it -> patient.lock(it.lease(Duration.ofSeconds(3)))).toList();
+        var waits = new ArrayList<CompletableFuture<?>>();
+        for (LockOptions name : names) {
+            waits.add(patient.async().lock(name));
+            waits.add(patient.async().lead(name, it -> null));
+            waits.add(patient.async().watch(new WatchRequest().setPrefix("other/"), event -> {}));
+        }
+        Thread.sleep(3500);
+        assertTrue(locks.stream().allMatch(PawlLock::isHeld));
+        assertTrue(waits.stream().noneMatch(CompletableFuture::isDone));
+        started = ManagementFactory.getThreadMXBean().getTotalStartedThreadCount() - started;
+        assertTrue(started < 15, started + " threads");
+        waits.forEach(it -> it.cancel(true));
+        locks.forEach(PawlLock::close);
+    }
+
+    @Test
+    void stageThatBlocksDelaysNoOtherCall(PawlClient pawl) {
+        pawl.set("a", "1");
+        assertTrue(pawl.async().get("a").thenApply(first -> pawl.get("a")).join().isPresent());
+    }
+
+    @Test
+    void mirrorTellsWhatChanged(DevServer server, PawlClient pawl) throws InterruptedException {
+        List.of("kept", "changed", "deleted").forEach(it -> pawl.execute(setIn("s", it, "1")));
+        Link link = server.link();
+        var changes = new LinkedBlockingQueue<String>();
+        try (PawlClient far = PawlClient.connect(link.endpoint()); Mirror mirror = far.mirror("s", Bytes.of(""))) {
+            assertEquals(3, mirror.addChangeListener(all -> all.forEach(it -> changes.add(it.key() + " "
+                + it.before().map(KeyValue::getValue) + " " + it.after().map(KeyValue::getValue)))).size());
+            pawl.execute(setIn("s", "changed", "2"));
+            assertEquals("changed Optional[1] Optional[2]", changes.take());
+            link.cut();
+            pawl.execute(setIn("s", "changed", "3"));
+            pawl.execute(new DeleteKeyRequest().setSpace("s").setKey("deleted"));
+            long revision = pawl.execute(setIn("s", "new", "1")).getRevision();
+            pawl.execute(new CompactRequest().setSpace("s").setRevision(revision));
+            link.heal();
+            assertEquals(List.of("changed Optional[2] Optional[3]", "new Optional.empty Optional[1]",
+                "deleted Optional[1] Optional.empty"), List.of(changes.take(), changes.take(), changes.take()));
+        }
+    }
+
+    private static SetKeyRequest setIn(String space, String key, String value) {
+        return new SetKeyRequest().setSpace(space).setKey(key).setValue(value);
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.LockSupport;
@@ -146,6 +147,9 @@ public final class Driver {
 
     private void respond() {
         try {
+            for (long left = number("repeat"); left > 1; left--) {
+                perform();
+            }
             write(object("id", number("id"), "ok", perform()));
         } catch (Exception failure) {
             Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
@@ -394,10 +398,25 @@ public final class Driver {
                     event("items", mirror.snapshot().values().stream().map(Driver::item).toList());
                 }
             };
-            mirror.addListener(show);
-            show.run();
+            if (request.has("changes")) {
+                followChanges(mirror);
+            } else {
+                mirror.addListener(show);
+                show.run();
+            }
             mirror.ended().toCompletableFuture().get();
         }
+    }
+
+    private synchronized void followChanges(Mirror mirror) {
+        var copy = new TreeMap<Bytes, KeyValue>();
+        copy.putAll(mirror.addChangeListener(changes -> {
+            synchronized (this) {
+                changes.forEach(it -> copy.compute(it.key(), (key, before) -> it.after().orElse(null)));
+                event("items", copy.values().stream().map(Driver::item).toList());
+            }
+        }));
+        event("items", copy.values().stream().map(Driver::item).toList());
     }
 
     private void watch() {

@@ -17,7 +17,7 @@ sys.path.insert(0, str(HERE.parent))
 
 from drivers import nodes, wait_for, wait_until_healthy  # noqa: E402
 
-JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
+JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:ActiveProcessorCount=2"]
 GUIDES = pathlib.Path(os.environ.get("PAWL_GUIDES", ROOT / "docs/clients"))
 APPLICATION, *SNIPPETS, JUNIT_TEST = re.findall(r"```java\n(.*?)```", (GUIDES / "java.md").read_text(), re.S)
 INVOICES = 60

@@ -1,6 +1,7 @@
 """What the guide and the conformance suite do not reach. package_test.py runs this with an endpoint and a free port."""
 
 import asyncio
+import contextlib
 import os
 import pickle
 import queue
@@ -8,6 +9,7 @@ import socket
 import sys
 import threading
 import unittest
+import unittest.mock
 
 import pawl
 from pawl import conditions, ops
@@ -24,6 +26,49 @@ class ClientTest(unittest.TestCase):
                  if getattr(value, "__module__", "") == ops.__name__ and name[0] != "_"}
         self.assertLess(names, set(dir(pawl.Client)))
         self.assertLess(names, set(dir(pawl.AsyncClient)))
+
+    def test_calls_start_few_threads(self):
+        async def in_turn_and_at_once():
+            async with pawl.AsyncClient(ENDPOINT, timeout=60) as client:
+                for _ in range(100):
+                    await client.get("threads")
+                return await asyncio.gather(*(client.increment("threads") for _ in range(100)))
+
+        real = threading.Thread.start
+        with unittest.mock.patch.object(threading.Thread, "start", autospec=True, side_effect=real) as start:
+            for _ in range(100):
+                self.client.transaction(lambda tx: tx.get("threads"))
+                self.client.get("threads")
+            self.assertEqual(sorted(asyncio.run(in_turn_and_at_once())), list(range(1, 101)))
+        self.assertLess(start.call_count, 40)
+
+    def test_close_ends_a_call_on_a_silent_node(self):
+        """The relay passes the first call, and then drops all requests."""
+        listener, is_silent, has_dropped = socket.create_server(("127.0.0.1", 0)), threading.Event(), threading.Event()
+        self.addCleanup(listener.close)
+
+        def copy(source, target):
+            with contextlib.suppress(OSError):
+                while data := source.recv(65536):
+                    if not is_silent.is_set():
+                        target.sendall(data)
+                    elif b"unheard" in data:
+                        has_dropped.set()
+
+        def relay():
+            host, _, port = ENDPOINT.split(",")[0].rpartition(":")
+            with listener.accept()[0] as near, socket.create_connection((host, int(port))) as far:
+                threading.Thread(target=copy, args=(far, near), daemon=True).start()
+                copy(near, far)
+
+        threading.Thread(target=relay, daemon=True).start()
+        client = pawl.Client(f"127.0.0.1:{listener.getsockname()[1]}", timeout=600, attempt_timeout=600)
+        client.get("unheard")
+        is_silent.set()
+        threading.Thread(target=lambda: has_dropped.wait() and client.close(), daemon=True).start()
+        with self.assertRaises(pawl.PawlError) as caught:
+            client.set("unheard", "1")
+        self.assertEqual((caught.exception.code, caught.exception.certainty.name), ("CANCELLED", "MAY_HAVE_HAPPENED"))
 
     def test_sequences(self):
         client = self.client

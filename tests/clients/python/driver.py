@@ -18,6 +18,8 @@ from pawl import conditions, ops
 ASYNC = "--asyncio" in sys.argv
 clients, endpoints, allocators, locks, cancels, tasks = {}, {}, {}, {}, {}, set()
 output = threading.Lock()
+# Without a CancelToken, the blocking client makes their first attempt on the calling thread.
+PLAIN_CALLS = {"create", "next", "reserve", "current", "get", "set", "delete", "increment", "scan", "swap", "script"}
 
 
 def write(message):
@@ -42,6 +44,8 @@ def spawn(work):
 
 
 async def call(function, *args, **kwargs):
+    if not ASYNC and threading.current_thread() is not threading.main_thread():
+        return function(*args, **kwargs)
     return await (function(*args, **kwargs) if ASYNC else asyncio.to_thread(function, *args, **kwargs))
 
 
@@ -241,7 +245,9 @@ async def scope(client, request):
 async def mirror(client, request):
     copy = await call(client.mirror(request["prefix"], space=request.get("space", "")).start)
     try:
-        async for entries in each(copy.snapshots()):
+        entries = {}
+        async for update in each(copy.changes() if request.get("changes") else copy.snapshots()):
+            entries = {key: it for key, it in (entries | update).items() if it} if request.get("changes") else update
             send(request, event={"items": [text([key, entries[key].value]) for key in sorted(entries)]})
     finally:
         await call(copy.close)
@@ -269,6 +275,8 @@ async def perform(request, cancel):
         return connect(request)
     guard, under, session = (locks[request[it]].guard if it in request else None
                              for it in ("guard", "under", "session"))
+    if request["op"] in PLAIN_CALLS and not request.get("cancellable"):
+        cancel = None
     client = clients[request["client"]].with_options(
         timeout=request["timeout_ms"] / 1000 if "timeout_ms" in request else None,
         idempotency_key=request.get("idempotency_key"), guard=guard or under, cancel=cancel)
@@ -349,11 +357,23 @@ async def perform(request, cancel):
             raise NotImplementedError(unknown)
 
 
+async def repeat(request):
+    """It cannot be cancelled, like most calls of an application."""
+    for _ in range(request["repeat"]):
+        result = await perform(request, None)
+    return result
+
+
 async def respond(request):
     token = pawl.CancelToken()
     cancels[request["id"]] = asyncio.current_task() if ASYNC else token
     try:
-        send(request, ok=await perform(request, token) or {})
+        if "repeat" in request:
+            # On a thread of its own, so that the blocking client's calls need no hand-over each.
+            work = repeat(request) if ASYNC else asyncio.to_thread(asyncio.run, repeat(request))
+        else:
+            work = perform(request, token)
+        send(request, ok=await work or {})
     except pawl.PawlError as error:
         send(request, error={"code": error.code, "certainty": error.certainty.name, "message": str(error),
                              "idempotency_key": error.idempotency_key})

@@ -9,9 +9,10 @@ type Request =
   & Record<"op" | "client" | "name" | "key" | "value" | "text" | "prefix" | "expected", string>
   & Record<"from" | "to" | "source" | "handle" | "after" | "password", string>
   & Record<"endpoints" | "keys" | "args", string[]>
-  & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms" | "ttl_ms", number>>
+  & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms" | "ttl_ms" | "repeat", number>>
   & Partial<Record<"ca" | "cert" | "cert_key" | "user" | "token" | "idempotency_key" | "guard" | "session", string>>
   & Partial<Record<"initial" | "increment" | "max" | "password_file" | "token_file" | "proxy" | "owner", string>>
+  & Partial<Record<"changes", boolean>>
   & Partial<Record<"in_memory" | "ephemeral" | "insecure", boolean> & Record<"space" | "delta" | "until", string>>
   & Partial<Record<"ordered" | "batch", boolean> & Record<"kind" | "action" | "under" | "until_file", string>>
   & { steps: { key: string; value?: string }[] };
@@ -187,9 +188,17 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
     await using lock = await pawl.locks.acquire(name, fields);
     await work(lock.signal, lock);
   },
-  async mirror(pawl, { id, prefix, space }, options) {
+  async mirror(pawl, { id, prefix, space, changes }, options) {
     using mirror = await pawl.keys.mirror({ ...options, prefix, space });
-    for await (const entries of mirror.snapshots()) {
+    const copy = new Map<string, { key: Uint8Array; value: Uint8Array }>();
+    for await (const update of changes ? mirror.changes() : mirror.snapshots()) {
+      if (!changes) copy.clear();
+      for (const it of update) {
+        const [name, entry] = [Buffer.from(it.key).toString(), "value" in it ? it : it.entry];
+        if (entry) copy.set(name, entry);
+        else copy.delete(name);
+      }
+      const entries = [...copy.values()];
       entries.sort((a, b) => Buffer.compare(a.key, b.key));
       write({ id, event: { items: entries.map(({ key, value }) => [key, value]) } });
     }
@@ -225,6 +234,7 @@ async function serve(request: Request): Promise<void> {
     if (!operation) throw new Error(`unknown operation ${op}`);
     if (op === "connect") clients.set(client, connect(request));
     const options = { signal: controller.signal, timeoutMs: request.timeout_ms };
+    for (let left = request.repeat ?? 1; left > 1; left--) await operation(named(clients, client), request, options);
     write({ id, ok: (await operation(named(clients, client), request, options)) ?? {} });
   } catch (error) {
     const fields = error instanceof PawlError

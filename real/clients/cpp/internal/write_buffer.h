@@ -1,5 +1,5 @@
 #pragma once
-// Holds back the plain sets of an interactive transaction, because each request carries all earlier writes.
+// Holds back the plain sets of an interactive transaction, to send them with its next request.
 
 #include <map>
 #include <optional>

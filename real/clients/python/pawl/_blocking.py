@@ -48,7 +48,7 @@ class Runner:
         self._loop = _loops[self._pid]
 
     def __call__(self, work: Coroutine[Any, Any, T]) -> T:
-        if obstacle := self._obstacle():
+        if obstacle := self.obstacle():
             work.close()
             raise RuntimeError(obstacle)
         future = asyncio.run_coroutine_threadsafe(work, self._loop)
@@ -58,7 +58,8 @@ class Runner:
         finally:
             future.cancel()  # Stops the work after a KeyboardInterrupt.
 
-    def _obstacle(self) -> str:
+    def obstacle(self) -> str:
+        """Why this thread cannot make a call; empty if it can."""
         if os.getpid() != self._pid:
             return "this pawl object belongs to the parent of a fork(); create it in the child process"
         if sys.is_finalizing():

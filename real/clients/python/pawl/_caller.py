@@ -9,7 +9,8 @@ from typing import Any, TypeVar
 
 from . import ops
 from ._backoff import Backoff
-from ._connection import ConnectionFailed
+from ._blocking import Runner
+from ._connection import Connection, ConnectionFailed, can_block
 from ._deadline import CancelToken, Deadline, now, unix_ms
 from ._operation import Operation
 from ._state import log
@@ -59,6 +60,19 @@ class WriteKey:
     value: str
     is_generated: bool
     may_have_happened: bool = False
+
+
+@dataclass
+class Attempt:
+    """One request to one node."""
+
+    connection: Connection
+    began: float
+    credentials_version: int
+    # The call's deadline gives the node less than its usual time.
+    is_short: bool
+    # Set if the calling thread has already made the attempt.
+    error: PawlError | None = None
 
 
 @dataclass(frozen=True)
@@ -121,14 +135,41 @@ class Caller:
             await asyncio.wait(tasks)
         self.transport.disconnect()
 
-    async def call(self, operation: Operation[T], deadline: Deadline | None = None, *, keyed: bool = True) -> T:
-        request, deadline = type(operation._request)(), deadline or self.deadline()
+    def call_blocking(self, operation: Operation[T], run: Runner) -> T:
+        """While all is well, this thread makes the first attempt itself. A write needs a keyed() caller."""
+        connection, deadline = self.transport.steady_connection(), self.deadline()
+        if connection is None or self.cancel or deadline.over or not can_block() or run.obstacle():
+            return run(self.call(operation, deadline))
+        request, key = self._prepare(operation, keyed=True)
+        attempt = self._attempt_on(connection, self.attempt_timeout, deadline)
+        result = connection.call_here(operation._method, request.SerializeToString(),
+                                      min(self.attempt_timeout, deadline.left), writes=key is not None)
+        if result is None:
+            return run(self.call(operation, deadline))
+        if isinstance(result, PawlError):
+            return run(self.call(operation, deadline, failed=replace(attempt, error=result)))
+        _warn_of_replays(request, result)
+        return operation._decode(result)
+
+    def _prepare(self, operation: Operation[T], *, keyed: bool) -> tuple[Any, WriteKey | None]:
+        if not (keyed and operation._writes):
+            return operation._request, None
+        request, key = type(operation._request)(), self._key()
         request.CopyFrom(operation._request)
-        key = self._key() if keyed and hasattr(request, "idempotency_key") else None
-        if key and self.guard:
+        request.idempotency_key = key.value
+        if self.guard:
             request.options.guard.lock, request.options.guard.token = self.guard.lock, self.guard.token
+        return request, key
+
+    def _attempt_on(self, connection: Connection, timeout: float, deadline: Deadline) -> Attempt:
+        return Attempt(connection, now(), self.transport.credentials.version, deadline.left < timeout)
+
+    async def call(self, operation: Operation[T], deadline: Deadline | None = None, *, keyed: bool = True,
+                   failed: Attempt | None = None) -> T:
+        deadline = deadline or self.deadline()
+        request, key = self._prepare(operation, keyed=keyed)
         try:
-            reply = await self._retry(operation._method, request, key, deadline)
+            reply = await self._retry(operation._method, request, key, deadline, failed)
         except PawlError as error:
             if not (key and key.is_generated and error.code in _MISDATED and await self._replace(key, deadline)):
                 raise
@@ -150,33 +191,36 @@ class Caller:
             key.value = self._new_key()
         return not key.may_have_happened
 
-    async def _retry(self, method: str, message: Any, key: WriteKey | None, deadline: Deadline) -> Any:
+    async def _retry(self, method: str, message: Any, key: WriteKey | None, deadline: Deadline,
+                     failed: Attempt | None = None) -> Any:
         if key:
             message.idempotency_key = key.value
         transport, request, backoff = self.transport, message.SerializeToString(), Backoff()
         last: PawlError | None = None
         unknown, failures, slow_attempts, duration = False, 0, 0, 0.0
-        while connection := await transport.connection(deadline):
+        while connection := failed.connection if failed else await transport.connection(deadline):
             # An attempt that the deadline cuts short would turn a clear refusal into an unknown outcome.
             if last and not unknown and last.code != "TIMED_OUT" and deadline.left < min(0.1, 4 * duration + 0.02):
                 await deadline.wait(deadline.left)
                 break
             # If every node was too slow, the request itself needs more time.
             timeout = self.attempt_timeout * (1 + slow_attempts // len(transport.nodes))
-            began, version, is_short = now(), transport.credentials.version, deadline.left < timeout
+            attempt, failed = failed or self._attempt_on(connection, timeout, deadline), None
             try:
+                if attempt.error:
+                    raise attempt.error
                 reply = await connection.call(method, request, timeout, deadline, writes=key is not None)
             except PawlError as error:
-                last, duration = error, now() - began
+                last, duration = error, now() - attempt.began
             else:
                 transport.record(connection, None)
                 return reply
-            transport.record(connection, last, was_cut_short=is_short)
+            transport.record(connection, last, was_cut_short=attempt.is_short)
             # The application may have used its own key in an earlier call, whose record is gone.
             if key and (last.certainty is Certainty.MAY_HAVE_HAPPENED
                         or last.code == "KEY_EXPIRED" and not key.is_generated):
                 unknown = key.may_have_happened = True
-            if transport.has_new_credentials(last, version):
+            if transport.has_new_credentials(last, attempt.credentials_version):
                 continue
             # A key's session can cause FENCED too, but the message then names another lock.
             if key and self.guard and last.code == "FENCED" and f"lock {self.guard.lock} is " in last.detail:

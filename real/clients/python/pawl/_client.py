@@ -153,7 +153,7 @@ class Client(_Options, Calls):
     def execute(self, operation: Operation[T]) -> T:
         caller = self._caller.keyed() if operation._writes else self._caller
         try:
-            return Runner(caller.timeout)(caller.call(operation))
+            return caller.call_blocking(operation, Runner(caller.timeout))
         except Stalled as stall:
             key = caller.shared_key
             raise _typed(PawlError("TIMED_OUT", str(stall)), key is not None, key.value if key else None) from None

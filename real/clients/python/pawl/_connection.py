@@ -4,6 +4,7 @@ No coroutine refers to a gRPC object, so that all of them can be freed before a 
 """
 
 import asyncio
+import functools
 import queue
 import threading
 import time
@@ -12,11 +13,12 @@ from typing import Any
 
 import grpc
 
-from . import _wire
+from . import _gevent, _wire
 from ._credentials import Credentials
 from ._deadline import Deadline, resolve
 from ._nodes import Node
 from ._runtime import runtime
+from ._workers import workers
 from .errors import Certainty, PawlError
 
 _CHANNEL_OPTIONS = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries", 0),
@@ -39,7 +41,17 @@ class Interrupted(PawlError):
 
 
 def _interrupted() -> PawlError:
-    return Interrupted("UNREACHABLE", "a fork interrupted the call", Certainty.MAY_HAVE_HAPPENED)
+    return Interrupted("UNREACHABLE", "a fork or a reconnection interrupted the call", Certainty.MAY_HAVE_HAPPENED)
+
+
+def _has_real_time() -> bool:
+    """gRPC adds its timeout to time.time(), which a test may have frozen."""
+    return isinstance(time.time, types.BuiltinFunctionType)
+
+
+def can_block() -> bool:
+    """Whether gRPC's blocking calls are usable. Only their timeout ends them, and gevent has few real threads."""
+    return _has_real_time() and not _gevent.is_active()
 
 
 def _no_response(deadline: Deadline) -> PawlError:
@@ -95,10 +107,10 @@ class Connection:
     def close(self) -> None:
         """A later call opens a new channel."""
         with runtime.gate:
+            channel, self._channel, self._responded = self._channel, None, False
             if self in runtime.channels:
                 runtime.channels.remove(self)
-                self._channel.close()
-            self._channel, self._responded = None, False
+                channel.close()
 
     def _open(self) -> Any:
         if self._channel is None:
@@ -120,6 +132,15 @@ class Connection:
         finally:
             self.release()
 
+    def call_here(self, method: str, request: bytes, timeout: float, *, writes: bool) -> Any:
+        """Blocks any thread. Returns the response or a PawlError, or None if it has sent nothing."""
+        call = BlockingCall(self, writes)
+        if runtime.is_stopping or not self._responded:
+            runtime.calls.discard(call)
+            return None
+        result = call.run(f"/pawl.v1.{method}", request, timeout, self._credentials.metadata)
+        return result if isinstance(result, PawlError) else _wire.method_classes(method)[1].FromString(result)
+
     async def _probe(self, timeout: float, deadline: Deadline) -> None:
         """Connects before a write is sent, so that a timeout while connecting leaves no unknown outcome."""
         try:
@@ -133,19 +154,30 @@ class Connection:
         if deadline.over:
             error = deadline.error()
             raise Interrupted(error.code, error.detail)
-        # gRPC adds its timeout to time.time(), which a test may have frozen. The wait below ends the call anyway.
-        limit = min(timeout, deadline.left) if isinstance(time.time, types.BuiltinFunctionType) else None
-        with runtime.gate:
-            call = UnaryCall(self._open().unary_unary(path).future(request, limit, metadata), writes)
+        # The wait below ends the call even without gRPC's timeout.
+        limit = min(timeout, deadline.left) if _has_real_time() else None
+        outcome: asyncio.Future[Any] = asyncio.Future()
+        call = self._start(path, request, limit, metadata, writes, outcome)
         try:
-            await deadline.wait(timeout, call.result)
-            result = call.result.result() if call.result.done() else _no_response(deadline)
+            await deadline.wait(timeout, outcome)
+            result = outcome.result() if outcome.done() else _no_response(deadline)
         finally:
-            call.cancel()
-        if isinstance(result, PawlError):
+            if call:
+                call.cancel()
+        if isinstance(result, Exception):
             raise result
         self._responded = True
         return result
+
+    def _start(self, path: str, request: bytes, limit: float | None, metadata: list[tuple[str, str]], writes: bool,
+               outcome: asyncio.Future[Any]) -> "UnaryCall | None":
+        """Returns the call if it can be cancelled. Otherwise it runs until its limit, even if nobody waits for it."""
+        with runtime.gate:
+            channel = self._open()
+            if can_block() and (worker := workers.reserve()):
+                worker.put((functools.partial(BlockingCall(self, writes).run, path, request, limit, metadata), outcome))
+                return None
+            return UnaryCall(channel.unary_unary(path).future(request, limit, metadata), writes, outcome)
 
     def stream(self, method: str, request: bytes) -> "Stream":
         decode = _wire.method_classes(method)[1].FromString
@@ -156,12 +188,44 @@ class Connection:
         return stream
 
 
+class BlockingCall:
+    """Occupies the thread that runs it."""
+
+    def __init__(self, connection: Connection, writes: bool) -> None:
+        self.writes = writes
+        self._connection = connection
+        runtime.calls.add(self)
+
+    def cancel(self) -> None:
+        """Only for a fork, because it ends all calls of the connection."""
+        self._connection.close()
+
+    def run(self, path: str, request: bytes, limit: float | None, metadata: list[tuple[str, str]]) -> Any:
+        """Returns the response or a PawlError."""
+        try:
+            return self._invoke(path, request, limit, metadata)
+        finally:
+            runtime.calls.discard(self)
+
+    def _invoke(self, path: str, request: bytes, limit: float | None, metadata: list[tuple[str, str]]) -> Any:
+        if (channel := self._connection._channel) is None:
+            return _interrupted()
+        try:
+            return channel.unary_unary(path)(request, limit, metadata)
+        except grpc.RpcError as failure:
+            return _failure(failure) if self._connection._channel is channel else _interrupted()
+        except ValueError:
+            if self._connection._channel is channel:
+                raise
+            return _interrupted()
+
+
 class UnaryCall:
     """`result` receives the response or a PawlError."""
 
-    def __init__(self, call: Any, writes: bool) -> None:
+    def __init__(self, call: Any, writes: bool, result: asyncio.Future[Any]) -> None:
         self.writes = writes
-        self.result: asyncio.Future[Any] = asyncio.Future()
+        self.result = result
         self._call = call
         self._cancelled = False
         runtime.calls.add(self)

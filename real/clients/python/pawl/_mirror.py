@@ -5,6 +5,7 @@ import math
 import os
 import threading
 from collections.abc import AsyncIterator, Iterator
+from dataclasses import dataclass, field
 from typing import Self
 
 from . import ops
@@ -18,6 +19,17 @@ from .errors import NotAppliedError, PawlError
 from .results import Entry
 
 
+@dataclass
+class _Version:
+    """One state of a copy. Only readers refer to those before the latest."""
+
+    # Cancelled when it has a successor, or the mirror has ended.
+    outdated: CancelToken = field(default_factory=CancelToken)
+    # What the successor has changed.
+    changes: dict[bytes, Entry | None] = field(default_factory=dict)
+    successor: "_Version | None" = None
+
+
 class _Copy:
     """One task keeps it current. Any thread may read it."""
 
@@ -28,8 +40,7 @@ class _Copy:
         self._mutex = threading.Lock()
         self._entries: dict[bytes, Entry] = {}
         self._error: Exception | None = RuntimeError("the mirror has not been started")
-        # Cancelled and replaced at each change.
-        self._changed = CancelToken()
+        self._version = _Version()
         self._task: asyncio.Task[None] | None = None
 
     def get(self, key: Data) -> Entry | None:
@@ -52,7 +63,19 @@ class _Copy:
         """Also returns what to pass in order to wait for the next change."""
         if seen:
             await Deadline(math.inf, seen).wait(math.inf)
-        return self.snapshot(), self._changed
+        return self.snapshot(), self._version.outdated
+
+    async def next_changes(self, seen: _Version | None) -> tuple[dict[bytes, Entry | None], _Version]:
+        if seen is None:
+            return {**self.snapshot()}, self._version
+        changes: dict[bytes, Entry | None] = {}
+        while not changes:
+            await Deadline(math.inf, seen.outdated).wait(math.inf)
+            self._check()
+            while seen.successor:
+                changes.update(seen.changes)
+                seen = seen.successor
+        return changes, seen
 
     async def start(self) -> None:
         if self._task:
@@ -70,7 +93,7 @@ class _Copy:
     def _end(self, task: asyncio.Task[None]) -> None:
         error = None if task.cancelled() else task.exception()
         self._error = error if isinstance(error, Exception) else NotAppliedError("CANCELLED", "the mirror is closed")
-        self._changed.cancel()
+        self._version.outdated.cancel()
 
     async def _keep_current(self, revision: int | None) -> None:
         while True:
@@ -94,9 +117,11 @@ class _Copy:
             start, revision = page.next, revision or page.revision
             if not start:
                 break
+        changes: dict[bytes, Entry | None] = dict.fromkeys(self._entries.keys() - entries.keys())
+        changes.update((key, it) for key, it in entries.items() if self._entries.get(key) != it)
         with self._mutex:
             self._entries = entries
-        self._announce_change()
+        self._announce(changes)
         return revision
 
     async def _follow(self, revision: int) -> None:
@@ -110,11 +135,12 @@ class _Copy:
                             self._entries.pop(event.entry.key, None)
                         else:
                             self._entries[event.entry.key] = event.entry
-                self._announce_change()
+                self._announce({it.entry.key: None if it.deleted else it.entry for it in events})
 
-    def _announce_change(self) -> None:
-        changed, self._changed = self._changed, CancelToken()
-        changed.cancel()
+    def _announce(self, changes: dict[bytes, Entry | None]) -> None:
+        previous, self._version = self._version, _Version()
+        previous.changes, previous.successor = changes, self._version
+        previous.outdated.cancel()
 
 
 class _Reads:
@@ -147,6 +173,13 @@ class AsyncMirror(_Reads):
             entries, seen = await self._copy.next_snapshot(seen)
             yield entries
 
+    async def changes(self) -> AsyncIterator[dict[bytes, Entry | None]]:
+        """Yields all entries at once, and then those that have changed, with None for a deleted key."""
+        seen = None
+        while True:
+            changes, seen = await self._copy.next_changes(seen)
+            yield changes
+
     async def close(self) -> None:
         """Ends the mirror. Reading it then fails with CANCELLED."""
         await self._copy.close()
@@ -176,6 +209,13 @@ class Mirror(_Reads):
         while True:
             entries, seen = self._run(self._copy.next_snapshot(seen))
             yield entries
+
+    def changes(self) -> Iterator[dict[bytes, Entry | None]]:
+        """Yields all entries at once, and then those that have changed, with None for a deleted key."""
+        seen = None
+        while True:
+            changes, seen = self._run(self._copy.next_changes(seen))
+            yield changes
 
     def close(self) -> None:
         """Ends the mirror. Reading it then fails with CANCELLED. Any thread may call this."""

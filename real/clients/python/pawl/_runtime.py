@@ -78,6 +78,8 @@ class Runtime:
 
     def __init__(self) -> None:
         self.gate = threading.RLock()
+        # For a call that joins `calls` without the gate: it must not start.
+        self.is_stopping = False
         self.calls: set[Call] = set()
         self.channels: set[Channel] = set()
         self.leases: weakref.WeakSet[Lease] = weakref.WeakSet()
@@ -105,16 +107,18 @@ class Runtime:
 
     def before_fork(self) -> None:
         self.gate.acquire()
+        self.is_stopping = True
         self._obstacle = "the parent process was interrupted while it stopped gRPC"
         self._obstacle = self._inherited_obstacle or self._stop()
 
     def after_fork_in_parent(self) -> None:
+        self.is_stopping = False
         self.gate.release()
 
     def after_fork_in_child(self) -> None:
         self._inherited += self._anchor, self.calls, self.channels
         self.gate, self.calls, self.channels, self.leases = threading.RLock(), set(), set(), weakref.WeakSet()
-        self._anchor, self._inherited_obstacle = None, self._obstacle
+        self._anchor, self._inherited_obstacle, self.is_stopping = None, self._obstacle, False
 
     def _stop(self) -> str:
         """Returns why gRPC keeps running, if it does."""

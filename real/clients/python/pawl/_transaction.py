@@ -12,6 +12,7 @@ from ._connection import decode_error
 from ._deadline import Deadline
 from ._methods import AsyncSteps, Steps
 from ._operation import Operation, raw
+from ._token import Token
 from ._write_buffer import WriteBuffer
 from .errors import ConflictError, PawlError, _typed
 
@@ -24,7 +25,7 @@ class AsyncTransaction(AsyncSteps):
     def __init__(self, caller: Caller, deadline: Deadline, retry: str) -> None:
         self._caller = caller
         self._deadline = deadline
-        self._token = retry
+        self._token = Token(self._call, retry)
         self._has_pins = bool(retry)
         self._conflict: ConflictError | None = None
         self._failed_write: BaseException | None = None
@@ -80,8 +81,7 @@ class AsyncTransaction(AsyncSteps):
         steps = [_wire.step(request) for request in self._buffer.requests + requests]
         if not steps:
             return []
-        reply = await self._call("Execute", transaction=self._token, steps=steps)
-        self._token, results = reply.transaction, list(reply.results[len(steps) - len(requests):])
+        results = (await self._token.execute(steps))[len(steps) - len(requests):]
         self._buffer.sent(requests, results)
         return results
 
@@ -99,13 +99,18 @@ class AsyncTransaction(AsyncSteps):
             raise
 
     async def _begin(self) -> None:
-        self._token = (await self._call("Begin", retry=self._token)).transaction
+        if self._has_pins:
+            await self._token.begin_again()
 
     async def _commit(self) -> None:
         async with self._turn:
             self._check_writes()
-            await self._send([])
-            await self._call("Commit", transaction=self._token)
+            self._check_open()
+            steps = [_wire.step(request) for request in self._buffer.requests]
+            if not self._token.is_in_parts and (steps or not self._token.whole):
+                await self._token.execute(steps)
+                steps = []
+            await self._call("Commit", transaction=self._token.whole, steps=steps)
             self._ended = True
 
     async def _abort(self, cause: BaseException) -> bool:
@@ -119,7 +124,8 @@ class AsyncTransaction(AsyncSteps):
 
     async def _unpin(self) -> None:
         with contextlib.suppress(PawlError):  # Pins expire after a second.
-            await self._caller.call(raw("Transactions/Rollback", transaction=self._token), self._caller.deadline(1))
+            rollback = raw("Transactions/Rollback", transaction=self._token.whole)
+            await self._caller.call(rollback, self._caller.deadline(1))
 
 
 class Transaction(Steps):
@@ -146,4 +152,4 @@ def runs(caller: Caller) -> Iterator[AsyncTransaction]:
     while True:
         transaction = AsyncTransaction(caller, deadline, retry)
         yield transaction
-        retry = transaction._token
+        retry = transaction._token.whole

@@ -75,6 +75,8 @@ class Transport:
         # The connection failure that holds calls back.
         self.failure: PawlError | None = None
         self._connections: dict[Node, Connection] = {}
+        # A call has succeeded on it, and no connection has failed since.
+        self._steady: Connection | None = None
         self._failures = 0
         self._backoff, self._reconnect_at = Backoff(), 0.0
         self._reporter.reset()
@@ -92,6 +94,13 @@ class Transport:
                 self._connections[self._current] = Connection(self._current, self.credentials, self._proxy)
             return self._connections[self._current]
         return None
+
+    def steady_connection(self) -> Connection | None:
+        """The current connection, if one more success on it would change nothing here. For any thread."""
+        connection = self._steady
+        if connection is None or not self._is_current(connection) or any(it.lookup for it in self._endpoints):
+            return None
+        return connection
 
     async def _await_first_lookup(self, deadline: Deadline) -> None:
         if self._first_lookup_end is None:
@@ -130,12 +139,14 @@ class Transport:
             if is_current and not (was_cut_short and error.code == "TIMED_OUT"):
                 self._fail(connection.node.endpoint, _typed(error))
         elif is_current:
+            if error is None:
+                self._steady = connection
             if self.failure:
                 self.failure, self._failures, self._backoff = None, 0, Backoff()
             self._reporter.report(ConnectionState(True, connection.node.endpoint))
 
     def _fail(self, endpoint: str, error: PawlError) -> None:
-        self.failure = error
+        self.failure, self._steady = error, None
         self._failures += 1
         if self._failures % len(self.nodes) == 0:
             self._reconnect_at = now() + self._backoff.next()

@@ -1,4 +1,4 @@
-"""Holds back the plain sets of a transaction, because each request carries all earlier writes in its token."""
+"""Holds back the plain sets of a transaction, to send them with its next request."""
 
 from typing import Any
 

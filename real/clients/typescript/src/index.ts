@@ -9,7 +9,7 @@ export type { Keys, ScanOptions } from "./keys.js";
 export type { Link } from "./link.js";
 export type { Lock } from "./lock.js";
 export type { LeadOptions, LockOptions, Locks } from "./locks.js";
-export type { Mirror, MirrorOptions } from "./mirror.js";
+export type { Mirror, MirrorChange, MirrorOptions } from "./mirror.js";
 export type { CallOptions, ClientOptions, Fields, Guard, Options, WriteOptions } from "./options.js";
 export type { ScriptResult } from "./script.js";
 export type { Sequences } from "./sequences.js";

@@ -12,6 +12,17 @@ export interface MirrorOptions extends CallOptions {
   space?: string;
 }
 
+/** A key that has changed. A deleted one has no entry. */
+export interface MirrorChange {
+  key: Uint8Array;
+  entry?: wire.KeyValue;
+}
+
+/** One state of a mirror. Only readers refer to those before the latest. */
+interface Version {
+  next?: { changes: MirrorChange[]; version: Version };
+}
+
 /** Unlike UTF-8, this gives different binary keys different strings. */
 const idOf = (key: Bytes) => Buffer.from(key).toString("latin1");
 
@@ -24,6 +35,7 @@ export class Mirror implements Disposable {
   #error: Error | undefined;
   #announceChange = (): void => undefined;
   #changed = Promise.resolve();
+  #version: Version = {};
 
   private constructor(
     private readonly keys: Keys,
@@ -66,6 +78,21 @@ export class Mirror implements Disposable {
     }
   }
 
+  /** Yields all entries at once, and then the keys that have changed. A slow reader gets several changes together. */
+  async *changes(): AsyncGenerator<MirrorChange[]> {
+    let seen = this.#version;
+    yield this.snapshot().map((entry) => ({ key: entry.key, entry }));
+    for (;;) {
+      if (!seen.next && !this.#error) await this.#changed;
+      if (this.#error) throw this.#error;
+      const latest = new Map<string, MirrorChange>();
+      for (; seen.next; seen = seen.next.version) {
+        for (const change of seen.next.changes) latest.set(idOf(change.key), change);
+      }
+      if (latest.size > 0) yield [...latest.values()];
+    }
+  }
+
   /** Ends the mirror with `CANCELLED`. */
   close(): void {
     this.#end(new PawlError("CANCELLED", "the mirror is closed"));
@@ -97,29 +124,44 @@ export class Mirror implements Disposable {
       revision ||= page.revision;
       for (const entry of page.entries) entries.set(idOf(entry.key), entry);
     }
+    const changes: MirrorChange[] = [];
+    for (const [id, { key }] of this.#entries) if (!entries.has(id)) changes.push({ key });
+    for (const [id, entry] of entries) {
+      const before = this.#entries.get(id);
+      // In another cluster, the same revision can have another value.
+      const isSame = before?.revision === entry.revision && Buffer.compare(before.value, entry.value) === 0;
+      if (!isSame) changes.push({ key: entry.key, entry });
+    }
     this.#entries = entries;
-    this.#noteChange();
+    this.#noteChange(changes);
     return revision;
   }
 
   async #follow(revision: bigint): Promise<void> {
     using watch = await this.keys.watch({ ...this.request, fromRevision: revision + 1n });
     for await (const { events } of watch.batches()) {
+      const changes: MirrorChange[] = [];
       for (const { entry, deleted } of events) {
-        if (entry && deleted) this.#entries.delete(idOf(entry.key));
-        else if (entry) this.#entries.set(idOf(entry.key), entry);
+        if (!entry) continue;
+        if (deleted) this.#entries.delete(idOf(entry.key));
+        else this.#entries.set(idOf(entry.key), entry);
+        changes.push(deleted ? { key: entry.key } : { key: entry.key, entry });
       }
-      this.#noteChange();
+      this.#noteChange(changes);
     }
   }
 
   #end(error: Error): void {
     this.#error ??= error;
     this.lifetime.cancel();
-    this.#noteChange();
+    this.#noteChange([]);
   }
 
-  #noteChange(): void {
+  #noteChange(changes: MirrorChange[]): void {
+    if (changes.length > 0) {
+      this.#version.next = { changes, version: {} };
+      this.#version = this.#version.next.version;
+    }
     this.#announceChange();
     this.#changed = new Promise((resolve) => (this.#announceChange = resolve));
   }

@@ -2,7 +2,8 @@ import { Backoff } from "./backoff.js";
 import { amend, checkArgument, hasCode, ignoring, PawlError } from "./errors.js";
 import type { WriteKey } from "./idempotency-key.js";
 import { checkExact, required, type Bytes, type Input, type Int64 } from "./input.js";
-import type { CallOptions, Fields, WriteOptions } from "./options.js";
+import type { Fields, WriteOptions } from "./options.js";
+import { Token } from "./token.js";
 import type { Transport } from "./transport.js";
 import * as wire from "./wire.js";
 import { WriteBuffer } from "./write-buffer.js";
@@ -45,9 +46,7 @@ export class Transaction {
   #open = true;
   readonly #buffer = new WriteBuffer();
 
-  private constructor(
-    private readonly transport: Transport, private readonly limits: CallOptions, private token: string,
-  ) {}
+  private constructor(private readonly transport: Transport, private readonly token: Token) {}
 
   /** Use `PawlClient.transaction`. */
   static async run<T>(transport: Transport, body: (tx: Transaction) => Promise<T>, options: WriteOptions): Promise<T> {
@@ -58,9 +57,9 @@ export class Transaction {
     let retry = "";
     for (let conflicts = 0; ; conflicts++) {
       if (conflicts > 1) await scope.sleep(Math.min(backoff.nextMs(), RERUN_PAUSE_MS_MAX));
-      const begun = await ignoring(transport.call(method.begin, { ...limits, retry }), "CONFLICT");
-      if (!begun) continue;
-      const tx = new Transaction(transport, limits, begun.transaction);
+      const begun = retry && await ignoring(transport.call(method.begin, { ...limits, retry }), "CONFLICT");
+      if (begun === undefined) continue;
+      const tx = new Transaction(transport, new Token(transport, limits, begun && begun.transaction));
       try {
         const result = await body(tx);
         await tx.#commit({ ...options, ...limits }, key);
@@ -72,7 +71,7 @@ export class Transaction {
           throw error;
         }
       }
-      retry = tx.token;
+      retry = tx.token.whole;
     }
   }
 
@@ -135,10 +134,7 @@ export class Transaction {
 
   /** Also sends the buffer. A failure keeps it, so that no commit can omit a write. */
   async #send(steps: Step[]): Promise<wire.StepResult[]> {
-    const request = { ...this.limits, transaction: this.token, steps: [...this.#buffer.steps, ...steps] };
-    const response = await this.transport.call(method.execute, request);
-    const results = response.results.slice(this.#buffer.steps.length);
-    this.token = response.transaction;
+    const results = (await this.token.execute([...this.#buffer.steps, ...steps])).slice(this.#buffer.steps.length);
     this.#buffer.sent(steps, results);
     return results;
   }
@@ -147,15 +143,16 @@ export class Transaction {
     const done = this.#enqueue(async () => {
       const failed = this.#failedWrite;
       if (failed) throw amend(failed, {}, `nothing was committed, because a write failed: ${failed.detail}`);
-      if (this.#buffer.steps.length > 0) await this.#send([]);
-      await this.transport.call(method.commit, { ...options, transaction: this.token }, { key });
+      if (!this.token.isInParts && (this.#buffer.steps.length > 0 || !this.token.whole)) await this.#send([]);
+      const request = { ...options, transaction: this.token.whole, steps: this.#buffer.steps };
+      await this.transport.call(method.commit, request, { key });
     });
     this.#open = false;
     await done;
   }
 
   async #rollBack(): Promise<void> {
-    const request = { transaction: this.token, timeoutMs: ROLLBACK_TIMEOUT_MS };
+    const request = { transaction: this.token.whole, timeoutMs: ROLLBACK_TIMEOUT_MS };
     await this.transport.call(method.rollback, request).catch(() => undefined);
   }
 

@@ -15,8 +15,8 @@ function isPlainSet(set: object): boolean {
 const idOf = (space: string | undefined, key: Bytes) => `${Buffer.from(key).toString("hex")} ${space ?? ""}`;
 
 /**
- * Holds back the plain sets of a transaction, because each request carries all earlier writes in its token. A set is
- * held back only if its result is known, so the result does not depend on when it is sent.
+ * Holds back the plain sets of a transaction, to send them with its next request. A set is held back only if its
+ * result is known, so the result does not depend on when it is sent.
  */
 export class WriteBuffer {
   steps: Step[] = [];

@@ -32,6 +32,7 @@ internal sealed class Command(JsonNode request)
         {
             try
             {
+                for (var left = Number("repeat"); left > 1; left--) await Run(cancel.Token);
                 Write(new { id = Id, ok = await Run(cancel.Token) });
             }
             catch (Exception error)
@@ -228,9 +229,22 @@ internal sealed class Command(JsonNode request)
     private async Task Mirror(CancellationToken cancel)
     {
         await using var mirror = await Client.Mirror(Text("prefix"), Optional("space"), cancel);
-        await foreach (var entries in mirror.Snapshots(cancel))
+        var entries = new Dictionary<PawlBytes, PawlEntry>();
+        if (!Flag("changes"))
+            await foreach (var snapshot in mirror.Snapshots(cancel)) Show(snapshot);
+        await foreach (var update in mirror.Changes(cancel))
         {
-            var items = entries.Values.Select(entry => new[] { $"{entry.Key}", $"{entry.Value}" });
+            foreach (var (key, entry) in update)
+            {
+                if (entry is null) entries.Remove(key);
+                else entries[key] = entry;
+            }
+            Show(entries);
+        }
+
+        void Show(IReadOnlyDictionary<PawlBytes, PawlEntry> all)
+        {
+            var items = all.Values.Select(entry => new[] { $"{entry.Key}", $"{entry.Value}" });
             Event(new { items = items.OrderBy(item => item[0], StringComparer.Ordinal) });
         }
     }

@@ -55,6 +55,27 @@ func TestKeyOperations(t *testing.T) {
 	equal(t, len(must(c.Scan(ctx, pawl.ScanOp{Prefix: key, PageSize: 1, AsOf: timestamp}).Collect())), 2)
 }
 
+func TestScanReadsLargePages(t *testing.T) {
+	c, prefix := connect(t), t.Name()
+	var steps []pawl.Step
+	for i := 0; i < 1200; i++ {
+		steps = append(steps, set(fmt.Sprintf("{%s}%04d", prefix, i), "\"\\\x00"))
+	}
+	must(c.Txn(ctx, pawl.TxnOp{Then: steps}))
+	entries := must(c.Scan(ctx, pawl.ScanOp{Prefix: "{" + prefix}).Collect())
+	equal(t, len(entries), 1200)
+	equal(t, string(entries[1199].Value), "\"\\\x00")
+
+	// The first page outlasts the context.
+	brief, cancel := context.WithCancel(ctx)
+	defer cancel()
+	count := 0
+	for scan := c.Scan(brief, pawl.ScanOp{Prefix: "{" + prefix}); scan.Next(); count++ {
+		cancel()
+	}
+	equal(t, count, 1000)
+}
+
 func TestInvalidRequests(t *testing.T) {
 	c := connect(t)
 	for _, err := range []error{

@@ -22,14 +22,14 @@ type milliseconds int64
 func (m milliseconds) duration() time.Duration { return time.Duration(m) * time.Millisecond }
 
 type request struct {
-	ID, Target, Page                       int
+	ID, Target, Page, Repeat               int
 	Count, Block                           int64
 	Op, Client, Name, Key, Value           string
 	Prefix, Expected, From, To, Source     string
 	Handle, Guard, Session, Owner          string
 	CA, Cert, User, Password, Token, Proxy string
 	Endpoints, Keys, Args                  []string
-	Ordered, Batch, Insecure               bool
+	Ordered, Batch, Insecure, Changes      bool
 	Steps                                  []step
 
 	Initial, Increment, Delta int64        `json:",string"`
@@ -94,7 +94,12 @@ func (r *request) respond(ctx context.Context) {
 		defer cancel()
 	}
 	var failure *pawl.Error
-	switch result, err := r.perform(ctx, load[*pawl.Client](&clients, r.Client)); {
+	client := load[*pawl.Client](&clients, r.Client)
+	result, err := r.perform(ctx, client)
+	for left := r.Repeat; left > 1 && err == nil; left-- {
+		result, err = r.perform(ctx, client)
+	}
+	switch {
 	case err == nil:
 		r.send("ok", result)
 	case errors.As(err, &failure):

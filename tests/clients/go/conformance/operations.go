@@ -300,16 +300,31 @@ func (r *request) mirror(ctx context.Context, c *pawl.Client) error {
 		return err
 	}
 	defer mirror.Close()
-	snapshots := mirror.Snapshots(ctx)
-	for snapshots.Next() {
+	show := func(entries map[string]pawl.Entry) {
 		items := [][]string{}
-		for key, entry := range snapshots.Value() {
+		for key, entry := range entries {
 			items = append(items, []string{key, string(entry.Value)})
 		}
 		sort.Slice(items, func(i, j int) bool { return items[i][0] < items[j][0] })
 		r.send("event", object{"items": items})
 	}
-	return snapshots.Err()
+	if !r.Changes {
+		snapshots := mirror.Snapshots(ctx)
+		for snapshots.Next() {
+			show(snapshots.Value())
+		}
+		return snapshots.Err()
+	}
+	entries, changes := map[string]pawl.Entry{}, mirror.Changes(ctx)
+	for changes.Next() {
+		for key, entry := range changes.Value() {
+			if delete(entries, key); entry != nil {
+				entries[key] = *entry
+			}
+		}
+		show(entries)
+	}
+	return changes.Err()
 }
 
 func (r *request) watch(ctx context.Context, c *pawl.Client) error {

@@ -42,7 +42,8 @@ public final class Allocator {
             }
             deadline = deadline == null ? transport.deadline(callNanos) : deadline;
             if (!deadline.await(awaited.done, Deadline.FOREVER)) {
-                throw transport.interruption(deadline, transport.nodes.failure()).ofCall(null);
+                throw Thread.currentThread().isInterrupted() ? Transport.cancellation()
+                    : transport.interruption(deadline, transport.nodes.failure()).ofCall(null);
             }
             PawlException failure = awaited.failure();
             if (failure != null && (!failure.code().isTransient() || deadline.isOver())) {
@@ -69,7 +70,7 @@ public final class Allocator {
         }
     }
 
-    /** It serves all callers, so it runs on a thread of its own. */
+    /** It serves all callers, so none of them can cancel it. */
     private final class Reservation {
         private long count;
         private Write write;
@@ -79,7 +80,7 @@ public final class Allocator {
         Reservation(long count, Write write) {
             this.count = count;
             this.write = write;
-            block = CompletableFuture.supplyAsync(this::reserve, Threads.SHARED);
+            block = Futures.repeat(this::reserve);
             done = Signal.of(block);
         }
 
@@ -96,22 +97,21 @@ public final class Allocator {
             }
         }
 
-        private ReserveReply reserve() {
-            while (true) {
-                var call = new Call(new ReserveRequest().setName(name).setCount(count));
-                call.write = write;
-                try {
-                    return new ReserveReply(transport.send(call, transport.deadline(callNanos)));
-                } catch (PawlException error) {
-                    // Near its end, the sequence has only smaller blocks. One that cannot be recovered is only a gap.
-                    if (error.code() == ErrorCode.EXHAUSTED && count > 1) {
-                        count /= 2;
-                    } else if (error.code() != ErrorCode.KEY_EXPIRED || !write.isUncertain()) {
-                        throw error;
-                    }
-                    write = transport.newWrite(null, null);
+        /** Null if it must be tried again. */
+        private CompletableFuture<ReserveReply> reserve() {
+            var call = new Call(new ReserveRequest().setName(name).setCount(count));
+            call.write = write;
+            var reserved = transport.start(call, transport.deadline(callNanos)).thenApply(ReserveReply::new);
+            return Futures.recover(reserved, error -> {
+                // Near its end, the sequence has only smaller blocks. One that cannot be recovered is only a gap.
+                if (error.code() == ErrorCode.EXHAUSTED && count > 1) {
+                    count /= 2;
+                } else if (error.code() != ErrorCode.KEY_EXPIRED || !write.isUncertain()) {
+                    throw error;
                 }
-            }
+                write = transport.newWrite(null, null);
+                return Futures.of(null);
+            });
         }
     }
 }

@@ -8,6 +8,7 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodySubscriber;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -36,38 +37,92 @@ final class Attempt {
         }
     }
 
+    private record Response(HttpResponse.ResponseInfo head, byte[] body) {}
+
     private final Nodes.Target target;
     private final Call call;
+    /** Cancelling it ends the request. */
+    private final CompletableFuture<Response> response = new CompletableFuture<>();
+    /** Null unless the call expects a stream. */
+    private final EventStream events;
     /** Set when the body begins to leave, or to keep it from doing so. */
     private final AtomicBoolean isBodyClaimed = new AtomicBoolean();
 
     Attempt(Nodes.Target target, Call call) {
         this.target = target;
         this.call = call;
+        events = call.stream == null ? null : new EventStream(target, response);
     }
 
-    Result run(Deadline deadline, long timeoutNanos) {
-        var events = call.stream == null ? null : new EventStream(target);
-        CompletableFuture<HttpResponse<byte[]>> response = target.http().sendAsync(request(), head ->
-            events != null && head.statusCode() == 200
-                ? BodySubscribers.fromLineSubscriber(events, it -> new byte[0], StandardCharsets.UTF_8, null)
-                : BodySubscribers.ofByteArray());
-        Signal arrived = events == null ? Signal.of(response) : events.follow(response);
+    CompletableFuture<Result> start(Deadline deadline, long timeoutNanos) {
+        HttpRequest request = request();
+        Signal arrived = events == null ? new Signal() : events.arrived();
+        CompletableFuture<Void> waiting = deadline.when(arrived, timeoutNanos);
+        response.whenComplete((whole, failure) -> waiting.complete(null));
+        CompletableFuture<Result> result = waiting.thenApply(ended -> conclude());
+        if (target.needsResolver()) {
+            target.node().endpoint().sender.execute(() -> send(request));
+        } else {
+            send(request);
+        }
+        return result;
+    }
+
+    private void send(HttpRequest request) {
+        if (response.isDone()) {
+            return;
+        }
+        var end = new CompletableFuture<Void>();
+        CompletableFuture<HttpResponse<Void>> sent =
+            Futures.attempt(() -> target.http().sendAsync(request, head -> new BodyReader(bodyOf(head), end)));
+        sent.whenComplete((ignored, failure) -> {
+            if (failure != null) {
+                response.completeExceptionally(failure);
+            }
+        });
+        // The JDK would complete its future on the common pool, which on two processors starts a thread for each task.
+        // It skips that for a future that is already complete, so this completes it before the JDK sees the body end.
+        response.whenComplete((whole, failure) -> {
+            if (failure == null) {
+                sent.complete(null);
+                end.complete(null);
+            } else {
+                sent.cancel(true);
+                end.completeExceptionally(failure);
+            }
+        });
+    }
+
+    private BodySubscriber<byte[]> bodyOf(HttpResponse.ResponseInfo head) {
+        BodySubscriber<byte[]> body = events != null && head.statusCode() == 200
+            ? BodySubscribers.fromLineSubscriber(events, it -> new byte[0], StandardCharsets.UTF_8, null)
+            : BodySubscribers.ofByteArray();
+        body.getBody().whenComplete((bytes, failure) -> {
+            if (failure == null) {
+                response.complete(new Response(head, bytes));
+            } else {
+                response.completeExceptionally(failure);
+            }
+        });
+        return body;
+    }
+
+    private Result conclude() {
         Result result;
         try {
-            if (!deadline.await(arrived, timeoutNanos)) {
-                result = failed(new PawlException(ErrorCode.TIMED_OUT, target + " did not respond in time"));
-            } else if (events != null && events.hasEvent()) {
+            if (events != null && events.hasEvent()) {
                 result = events.take();
-            } else {
+            } else if (response.isDone()) {
                 result = read(response.join());
+            } else {
+                result = failed(new PawlException(ErrorCode.TIMED_OUT, target + " did not respond in time"));
             }
         } catch (CompletionException failure) {
             result = failed(connectionFailure(target, String.valueOf(failure.getCause()), failure.getCause()));
         }
         if (events != null && result.failure() == null) {
             call.stream.accept(events);
-        } else {
+        } else if (!response.isDone()) {
             response.cancel(true);
         }
         return result;
@@ -90,21 +145,22 @@ final class Attempt {
         return new Result(null, failure, false, wasSent && failure.code() != ErrorCode.UNSUPPORTED);
     }
 
-    private Result read(HttpResponse<byte[]> response) {
+    private Result read(Response whole) {
+        HttpResponse.ResponseInfo head = whole.head();
         JsonNode body;
         try {
-            body = JSON.readTree(response.body());
+            body = JSON.readTree(whole.body());
         } catch (IOException notJson) {
             body = JSON.missingNode();
         }
-        boolean isJson = response.headers().firstValue("Content-Type").orElse("").startsWith("application/json");
-        if (isJson && response.statusCode() == 200 && body instanceof ObjectNode reply && call.stream == null) {
+        boolean isJson = head.headers().firstValue("Content-Type").orElse("").startsWith("application/json");
+        if (isJson && head.statusCode() == 200 && body instanceof ObjectNode reply && call.stream == null) {
             return new Result(reply, null, true, true);
         }
         PawlException refusal = PawlException.parse(body);
         if (refusal == null) {
-            String text = new String(response.body(), StandardCharsets.UTF_8);
-            return failed(connectionFailure(target, "HTTP status " + response.statusCode() + " " + text, null));
+            String text = new String(whole.body(), StandardCharsets.UTF_8);
+            return failed(connectionFailure(target, "HTTP status " + head.statusCode() + " " + text, null));
         }
         // A missing key and a false condition are HTTP errors that contain an ordinary result.
         return body.path("response") instanceof ObjectNode reply

@@ -1,6 +1,7 @@
 package pawl.client;
 
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import pawl.client.api.AcquireRequest;
 import pawl.client.api.AwaitRequest;
 import pawl.client.api.LockReply;
@@ -35,116 +36,108 @@ final class Claim {
     }
 
     /** Returns a time before the start of the current lease. */
-    long acquire(Deadline joining, Deadline waiting) {
-        long leaseStart = System.nanoTime();
-        if (join(joining)) {
-            await(waiting);
-            leaseStart -= leaseNanos;
-        }
-        while (leaseNanos > 0 && System.nanoTime() - leaseStart > leaseNanos / 2) {
-            leaseStart = System.nanoTime();
-            renew(leaseNanos, waiting);
-        }
-        return leaseStart;
+    CompletableFuture<Long> acquire(Deadline joining, Deadline waiting) {
+        long askedAt = System.nanoTime();
+        return join(joining)
+            .thenCompose(isQueued -> isQueued ? await(waiting).thenApply(granted -> askedAt - leaseNanos)
+                : Futures.of(askedAt))
+            .thenCompose(leaseStart -> isFresh(leaseStart) ? Futures.of(leaseStart) : Futures.repeat(() -> {
+                long renewedAt = System.nanoTime();
+                return renew(leaseNanos, waiting).thenApply(renewed -> isFresh(renewedAt) ? renewedAt : null);
+            }));
     }
 
     /** It sends no idempotency key: a repeated renewal is harmless, and most then need no write to the log. */
-    void renew(long nanos, Deadline deadline) {
+    CompletableFuture<Void> renew(long nanos, Deadline deadline) {
         var call = new Call(renewal(nanos));
         // A silent node must leave time to try others.
         call.renewalTimeoutNanos = Math.min(Math.max(nanos / 6, 100 * Deadline.MILLISECOND),
             transport.attemptTimeoutNanos);
-        transport.send(call, deadline);
+        return transport.start(call, deadline).thenApply(reply -> null);
     }
 
-    void proclaim(String owner, Deadline deadline) {
+    CompletableFuture<Void> proclaim(String owner, Deadline deadline) {
         // The request needs a lease, although a lock without one still lasts as long as its session.
         var call = new Call(renewal(leaseNanos == 0 ? Deadline.SECOND : leaseNanos).setOwner(owner));
         call.write = transport.newWrite(null, null);
-        sendIgnoring(ErrorCode.ALREADY_DONE, call, deadline);
+        return writeOnce(call, deadline);
     }
 
-    /** Throws FENCED if the lock had ended. It also works after the client was closed, but only briefly. */
-    void release() {
+    /** Fails with FENCED if the lock had ended. It also works after the client was closed, but only briefly. */
+    CompletableFuture<Void> release() {
         var call = new Call(new ReleaseRequest().setName(options.name).setToken(token).setInMemory(options.isInMemory));
         call.write = transport.newWrite(null, null);
-        cleanUp(deadline -> sendIgnoring(ErrorCode.ALREADY_DONE, call, deadline));
+        return cleanUp(deadline -> writeOnce(call, deadline));
     }
 
     /** After a failed acquire. What it cannot release expires. */
-    void abandon() {
-        try {
-            if (token == 0 && write.isUncertain()) {
-                cleanUp(this::join); // Only repeating the request reveals the token.
-            }
-            if (token != 0) {
-                release();
-            }
-        } catch (PawlException failure) {
-            Reporter.LOG.debug("cannot leave the queue of a lock", failure);
-        }
+    CompletableFuture<Void> abandon() {
+        // Only repeating the request reveals the token.
+        CompletableFuture<Boolean> known = token == 0 && write.isUncertain() ? cleanUp(this::join) : Futures.of(false);
+        return Futures.recover(known.thenCompose(isQueued -> token == 0 ? Futures.done() : release()), failure -> {
+            Reporter.debug("cannot leave the queue of a lock", failure);
+            return Futures.done();
+        });
     }
 
-    private void cleanUp(Consumer<Deadline> request) {
-        try {
-            request.accept(transport.deadline(Math.max(leaseNanos, CLEANUP_NANOS)));
-        } catch (PawlException error) {
+    private boolean isFresh(long leaseStart) {
+        return leaseNanos == 0 || System.nanoTime() - leaseStart <= leaseNanos / 2;
+    }
+
+    private <T> CompletableFuture<T> cleanUp(Function<Deadline, CompletableFuture<T>> request) {
+        return Futures.recover(request.apply(transport.deadline(Math.max(leaseNanos, CLEANUP_NANOS))), error -> {
             if (error.code() != ErrorCode.CLOSED) {
                 throw error;
             }
-            try {
-                request.accept(Deadline.after(transport.attemptTimeoutNanos));
-            } finally {
-                transport.nodes.disconnect();
-            }
-        }
+            return request.apply(Deadline.after(transport.attemptTimeoutNanos))
+                .whenComplete((result, failure) -> transport.nodes.disconnect());
+        });
     }
 
     /** Returns whether it may be in the queue. */
-    private boolean join(Deadline deadline) {
+    private CompletableFuture<Boolean> join(Deadline deadline) {
         var call = new Call(new AcquireRequest().setName(options.name).setOwner(options.owner)
             .setHoldersMax(options.maxHolders).setLeaseMs(leaseNanos / Deadline.MILLISECOND)
             .setWaitMs(positionNanos / Deadline.MILLISECOND).setInMemory(options.isInMemory));
         call.write = write;
-        try {
-            var reply = new LockReply(transport.send(call, deadline));
+        return Futures.recover(transport.start(call, deadline).thenApply(LockReply::new).thenApply(reply -> {
             token = reply.getLock().getToken();
             return reply.getInLine();
-        } catch (PawlException error) {
+        }), error -> {
             if (error.code() != ErrorCode.ALREADY_DONE) {
                 throw error;
             }
             token = error.revision();
-            return positionNanos > 0;
-        }
+            return Futures.of(positionNanos > 0);
+        });
     }
 
-    private void await(Deadline waiting) {
+    private CompletableFuture<LockReply> await(Deadline waiting) {
         var left = new Signal();
-        Threads.SHARED.execute(() -> keepPosition(waiting.or(left)));
+        keepPosition(waiting.or(left));
         var poll = new Call(new AwaitRequest().setName(options.name).setToken(token).setInMemory(options.isInMemory));
         poll.longPollNanos = LONG_POLL_NANOS;
-        try {
-            for (boolean isQueued = true; isQueued;) {
-                isQueued = new LockReply(transport.send(poll, waiting)).getInLine();
-            }
-        } catch (PawlException error) {
+        CompletableFuture<LockReply> granted = Futures.repeat(() ->
+            transport.start(poll, waiting).thenApply(LockReply::new).thenApply(it -> it.getInLine() ? null : it));
+        return Futures.recover(granted.whenComplete((reply, failure) -> left.fire()), error -> {
             var stillHeld = new PawlException(ErrorCode.LOCK_HELD, "the wait for the lock has timed out", error);
             throw waiting.isOver() ? transport.interruption(waiting, stillHeld) : error;
-        } finally {
-            left.fire();
-        }
+        });
     }
 
     private void keepPosition(Deadline queued) {
-        while (queued.sleep(positionNanos / 4)) {
-            try {
-                renew(positionNanos, queued);
-            } catch (PawlException failure) {
-                // The poll reports a lost position.
-                Reporter.LOG.debug("cannot renew a place in the queue of a lock", failure);
+        queued.pause(positionNanos / 4).thenRun(() -> {
+            if (queued.isOver()) {
+                return;
             }
-        }
+            renew(positionNanos, queued).whenComplete((renewed, failure) -> {
+                if (failure != null) {
+                    // The poll reports a lost position.
+                    Reporter.debug("cannot renew a place in the queue of a lock", failure);
+                }
+                keepPosition(queued);
+            });
+        });
     }
 
     private RenewRequest renewal(long nanos) {
@@ -152,13 +145,7 @@ final class Claim {
             .setLeaseMs(nanos / Deadline.MILLISECOND);
     }
 
-    private void sendIgnoring(ErrorCode harmless, Call call, Deadline deadline) {
-        try {
-            transport.send(call, deadline);
-        } catch (PawlException error) {
-            if (error.code() != harmless) {
-                throw error;
-            }
-        }
+    private CompletableFuture<Void> writeOnce(Call call, Deadline deadline) {
+        return Futures.orIf(transport.start(call, deadline).thenApply(reply -> null), ErrorCode.ALREADY_DONE, null);
     }
 }

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /** One configured URL, and the nodes that its host name stands for. {@link Nodes} guards it. */
 final class Endpoint {
@@ -31,6 +32,9 @@ final class Endpoint {
     List<Node> nodes = List.of(new Node(this, ""));
     long lookedUpAt = System.nanoTime() - Deadline.SECOND;
     boolean isLookingUp;
+    /** Sends the requests that go to the name. While its resolver hangs, other endpoints still work. */
+    final Executor sender = Threads.atMost(1);
+    private final boolean isName;
 
     /** The error does not quote the text, which may contain a password. */
     Endpoint(String text, boolean needsTls) {
@@ -51,10 +55,11 @@ final class Endpoint {
             throw new PawlException(ErrorCode.INVALID_ARGUMENT, "TLS is configured, but " + parsed + " is not https");
         }
         uri = parsed;
+        isName = !uri.getHost().matches("\\[.*|[0-9.]+");
     }
 
     boolean isName() {
-        return !uri.getHost().matches("\\[.*|[0-9.]+");
+        return isName;
     }
 
     /** IPv4 first. A name with at most one address of each family is a single node, which is reached by name. */

@@ -9,28 +9,22 @@ import java.util.concurrent.Flow;
 /** Reads a node's server-sent events, each of which has one line of JSON. It reads one ahead of take(). */
 final class EventStream implements Flow.Subscriber<String> {
     private final Nodes.Target target;
-    private CompletableFuture<?> response;
+    private final CompletableFuture<?> response;
     private Flow.Subscription lines;
     private boolean isError;
     private String data;
     private boolean hasEnded;
     private Signal arrived = new Signal();
 
-    EventStream(Nodes.Target target) {
+    /** `response` completes when the stream has ended. */
+    EventStream(Nodes.Target target, CompletableFuture<?> response) {
         this.target = target;
+        this.response = response;
+        response.whenComplete((result, error) -> end());
     }
 
     Nodes.Target target() {
         return target;
-    }
-
-    /** Returns {@link #arrived()}. */
-    Signal follow(CompletableFuture<?> whole) {
-        synchronized (this) {
-            response = whole;
-        }
-        whole.whenComplete((result, error) -> end());
-        return arrived();
     }
 
     /** Fires when there is an event to take, or the stream has ended. */
@@ -74,13 +68,11 @@ final class EventStream implements Flow.Subscriber<String> {
 
     void close() {
         Flow.Subscription source;
-        CompletableFuture<?> whole;
         synchronized (this) {
             source = lines;
-            whole = response;
         }
         source.cancel();
-        whole.cancel(true);
+        response.cancel(true);
     }
 
     private synchronized void end() {

@@ -36,13 +36,14 @@ final class HttpClients {
         try {
             load();
         } catch (IOException | GeneralSecurityException | IllegalArgumentException unusable) {
-            Reporter.LOG.debug("cannot read the credentials again", unusable);
+            Reporter.debug("cannot read the credentials again", unusable);
         }
     }
 
     HttpClient poolFor(String certifiedName) {
         return pools.computeIfAbsent(certifiedName, name -> {
-            var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
+            // Nothing that the library does with a response blocks, so the pool's own thread can do it.
+            var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(Runnable::run)
                 .proxy(settings.proxy == null ? HttpClient.Builder.NO_PROXY : ProxySelector.of(settings.proxy));
             try {
                 SSLContext context = tls == null ? SSLContext.getDefault() : tls;

@@ -18,28 +18,35 @@ final class Locks {
         this.transport = transport;
     }
 
-    /** With `waitNanos` of 0 it does not join the queue. */
-    PawlLock acquire(LockOptions options, long waitNanos, long callNanos) {
-        Deadline waiting = transport.deadline(waitNanos == 0 ? callNanos : waitNanos);
-        for (Deadline joining = transport.deadline(callNanos);; joining = waiting) {
+    /** With `waitNanos` of 0 it does not join the queue. The lock has no holder yet. */
+    CompletableFuture<PawlLock> acquire(LockOptions options, long waitNanos, long callNanos, Signal cancel) {
+        Deadline waiting = transport.deadline(waitNanos == 0 ? callNanos : waitNanos).cancelledBy(cancel);
+        Deadline[] joining = {transport.deadline(callNanos).cancelledBy(cancel)};
+        return Futures.repeat(() -> {
             requireSession(options);
             var claim = new Claim(transport, options, waitNanos > 0);
-            try {
-                var lock = new PawlLock(claim, claim.acquire(joining, waiting), callNanos);
-                requireSession(options);
-                held.add(lock);
-                lock.start(() -> forget(lock));
-                return lock;
-            } catch (PawlException error) {
-                boolean hasLostPosition = claim.token() != 0 && error.code() == ErrorCode.FENCED
-                    && (options.session == null || options.session.holds());
-                if (!hasLostPosition) {
-                    Signal.of(CompletableFuture.runAsync(claim::abandon, Threads.SHARED))
-                        .awaitUninterruptibly(CLEANUP_WAIT_NANOS);
-                    throw error;
-                }
-            }
+            CompletableFuture<Long> granted = claim.acquire(joining[0], waiting);
+            joining[0] = waiting;
+            var lock = granted.thenApply(leaseStart -> hold(new PawlLock(claim, leaseStart, callNanos), options));
+            return Futures.recover(lock, error -> giveUp(claim, error));
+        });
+    }
+
+    private PawlLock hold(PawlLock lock, LockOptions options) {
+        requireSession(options);
+        held.add(lock);
+        lock.start().thenRun(() -> forget(lock));
+        return lock;
+    }
+
+    /** Null if the claim has only lost its place in the queue, and another should follow. */
+    private CompletableFuture<PawlLock> giveUp(Claim claim, PawlException error) {
+        PawlLock session = claim.options.session;
+        if (claim.token() != 0 && error.code() == ErrorCode.FENCED && (session == null || session.holds())) {
+            return Futures.of(null);
         }
+        return Deadline.after(CLEANUP_WAIT_NANOS).when(Signal.of(claim.abandon()), Deadline.FOREVER)
+            .thenCompose(ended -> CompletableFuture.failedFuture(error));
     }
 
     /** Tells the holders to stop, and gives them a moment to close their locks. */
@@ -55,10 +62,8 @@ final class Locks {
 
     /** Closing the client also waits for a release that is under way. */
     private void forget(PawlLock lock) {
-        if (lock.scopeEnded.hasFired()) {
-            lock.released.awaitUninterruptibly(transport.attemptTimeoutNanos);
-        }
-        held.remove(lock);
+        long patience = lock.scopeEnded.hasFired() ? transport.attemptTimeoutNanos : 0;
+        Deadline.after(patience).when(lock.released, Deadline.FOREVER).thenRun(() -> held.remove(lock));
     }
 
     /** The cluster may still have a session that has ended here, while the work under it stops. */

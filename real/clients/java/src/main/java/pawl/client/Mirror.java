@@ -1,5 +1,6 @@
 package pawl.client;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -8,6 +9,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import pawl.client.api.Bytes;
 import pawl.client.api.Event;
 import pawl.client.api.KeyValue;
@@ -19,14 +22,17 @@ import pawl.client.api.WatchRequest;
  * history or reaches another cluster. In an outage it keeps its last content. Any thread may use it.
  */
 public final class Mirror implements AutoCloseable {
+    /** A key that was created has no entry before, and one that was deleted has none after. */
+    public record Change(Bytes key, Optional<KeyValue> before, Optional<KeyValue> after) {}
+
     private final PawlClient client;
     private final Transport transport;
     private final String space;
     private final Bytes prefix;
-    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<List<Change>>> listeners = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> end = new CompletableFuture<>();
     private final Thread follower;
-    private SortedMap<Bytes, KeyValue> entries;
+    private SortedMap<Bytes, KeyValue> entries = new TreeMap<>();
     private PawlException failure;
 
     Mirror(PawlClient client, Transport transport, String space, Bytes prefix) {
@@ -55,7 +61,18 @@ public final class Mirror implements AutoCloseable {
 
     /** It runs after each change, on the mirror's thread. The next change waits for it. */
     public void addListener(Runnable listener) {
+        listeners.add(changes -> listener.run());
+    }
+
+    /**
+     * Like {@link #addListener}, but it gets the changes that the mirror has just applied, in order. After a new
+     * listing, these are the differences from the previous content.
+     *
+     * @return the content before the first change that the listener gets
+     */
+    public synchronized SortedMap<Bytes, KeyValue> addChangeListener(Consumer<List<Change>> listener) {
         listeners.add(listener);
+        return failure == null ? snapshot() : Collections.emptySortedMap();
     }
 
     /** Completes when the mirror or its client is closed, and fails with any other error that ends it. */
@@ -98,7 +115,7 @@ public final class Mirror implements AutoCloseable {
         var listed = new TreeMap<Bytes, KeyValue>();
         Scan scan = client.scan(new ScanKeysRequest().setSpace(space).setPrefix(prefix).setLimit(1000));
         scan.forEach(it -> listed.put(it.getKey(), it));
-        change(() -> entries = listed);
+        change(() -> replaceWith(listed));
         return scan.revision();
     }
 
@@ -108,30 +125,51 @@ public final class Mirror implements AutoCloseable {
             while (!end.isDone()) {
                 List<Event> events = watcher.nextBatch().getEventsList();
                 if (!events.isEmpty()) {
-                    change(() -> events.forEach(this::apply));
+                    change(() -> events.stream().map(this::apply).toList());
                 }
             }
         }
     }
 
-    private void apply(Event event) {
-        if (event.getDeleted()) {
-            entries.remove(event.getEntry().getKey());
-        } else {
-            entries.put(event.getEntry().getKey(), event.getEntry());
-        }
+    private Change apply(Event event) {
+        KeyValue entry = event.getEntry();
+        Bytes key = entry.getKey();
+        return event.getDeleted() ? changeOf(key, entries.remove(key), null)
+            : changeOf(key, entries.put(key, entry), entry);
     }
 
-    private void change(Runnable update) {
+    private List<Change> replaceWith(SortedMap<Bytes, KeyValue> listed) {
+        var changes = new ArrayList<Change>();
+        listed.forEach((key, entry) -> {
+            KeyValue before = entries.remove(key);
+            // In another cluster, the same revision can have another value.
+            if (before == null || before.getRevision() != entry.getRevision()
+                || !before.getValue().equals(entry.getValue())) {
+                changes.add(changeOf(key, before, entry));
+            }
+        });
+        entries.forEach((key, entry) -> changes.add(changeOf(key, entry, null)));
+        entries = listed;
+        return Collections.unmodifiableList(changes);
+    }
+
+    private static Change changeOf(Bytes key, KeyValue before, KeyValue after) {
+        return new Change(key, Optional.ofNullable(before), Optional.ofNullable(after));
+    }
+
+    private void change(Supplier<List<Change>> update) {
+        List<Change> changes;
+        List<Consumer<List<Change>>> current;
         synchronized (this) {
             if (failure != null) {
                 return;
             }
-            update.run();
+            changes = update.get();
+            current = List.copyOf(listeners);
         }
-        for (Runnable listener : listeners) {
+        for (Consumer<List<Change>> listener : current) {
             try {
-                listener.run();
+                listener.accept(changes);
             } catch (RuntimeException error) {
                 Reporter.LOG.warn("a listener of a mirror failed", error);
             }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,6 +23,11 @@ final class Nodes {
                   long deadline) {
         String url() {
             return node.url();
+        }
+
+        /** Whether the JDK looks a name up for each request, which can block. */
+        boolean needsResolver() {
+            return node.address().isEmpty() && node.endpoint().isName();
         }
 
         String authorization() {
@@ -71,30 +77,31 @@ final class Nodes {
         firstLookupLimit = Deadline.after(FIRST_LOOKUP_NANOS);
     }
 
-    /** Waits until an attempt may start, and returns null if the deadline comes first. Call release() afterwards. */
-    Target pick(Deadline deadline, long timeoutNanos) {
-        deadline.await(firstLookup, firstLookupLimit.nanosLeft());
-        while (!deadline.isOver()) {
-            Signal next;
-            long pause;
-            synchronized (this) {
-                long until = System.nanoTime() + timeoutNanos;
-                pause = reconnectAt - System.nanoTime();
-                // A call with a short timeout, such as a renewal, does not wait for a probe that may take longer.
-                if (isResponding || pause <= 0 && (probe == null || probe.deadline - until > 0)) {
-                    if (!isResponding) {
-                        pools.reload();
-                    }
-                    var target = new Target(current, pools.poolFor(current.certifiedName()), pools.credentials(),
-                        generation, !isResponding, until);
-                    probe = isResponding ? probe : target;
-                    return target;
-                }
-                next = changed;
-            }
-            deadline.await(next, pause > 0 ? pause : Deadline.FOREVER);
+    /** Waits until an attempt may start. Empty if the deadline comes first. Otherwise call release() afterwards. */
+    CompletableFuture<Optional<Target>> pick(Deadline deadline, long timeoutNanos) {
+        long lookupNanos = firstLookupLimit.nanosLeft();
+        return (lookupNanos > 0 ? deadline.when(firstLookup, lookupNanos) : Futures.done())
+            .thenCompose(ended -> Futures.repeat(() -> pickOrWait(deadline, timeoutNanos)));
+    }
+
+    /** Null once it is time to look again. */
+    private synchronized CompletableFuture<Optional<Target>> pickOrWait(Deadline deadline, long timeoutNanos) {
+        if (deadline.isOver()) {
+            return Futures.of(Optional.empty());
         }
-        return null;
+        long until = System.nanoTime() + timeoutNanos;
+        long pause = reconnectAt - System.nanoTime();
+        // A call with a short timeout, such as a renewal, does not wait for a probe that may take longer.
+        if (!isResponding && (pause > 0 || probe != null && probe.deadline - until <= 0)) {
+            return deadline.when(changed, pause > 0 ? pause : Deadline.FOREVER).thenApply(ended -> null);
+        }
+        if (!isResponding) {
+            pools.reload();
+        }
+        var target = new Target(current, pools.poolFor(current.certifiedName()), pools.credentials(), generation,
+            !isResponding, until);
+        probe = isResponding ? probe : target;
+        return Futures.of(Optional.of(target));
     }
 
     synchronized void release(Target target) {

@@ -28,7 +28,10 @@ public abstract class Operations {
     public abstract <R extends Message> R execute(Request<R> request);
 
     public final Optional<KeyValue> get(String key) {
-        GetKeyReply reply = execute(new GetKeyRequest().setKey(key));
+        return entryIn(execute(new GetKeyRequest().setKey(key)));
+    }
+
+    static Optional<KeyValue> entryIn(GetKeyReply reply) {
         return reply.hasEntry() ? Optional.of(reply.getEntry()) : Optional.empty();
     }
 
@@ -47,8 +50,11 @@ public abstract class Operations {
     }
 
     public final long increment(String key, long delta) {
-        var request = new IncrementKeyRequest().setKey(key).setDelta(Long.toString(delta));
-        return Long.parseLong(execute(request).getNumber());
+        return Long.parseLong(execute(incrementOf(key, delta)).getNumber());
+    }
+
+    static IncrementKeyRequest incrementOf(String key, long delta) {
+        return new IncrementKeyRequest().setKey(key).setDelta(Long.toString(delta));
     }
 
     public final Scan scan(String prefix) {

@@ -3,6 +3,7 @@ package pawl.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -31,7 +32,7 @@ public final class PawlClient extends Operations implements AutoCloseable {
     /** A longer expected value does not fit into a URL. */
     private static final int URL_VALUE_BYTES = 1024;
 
-    private record Shared(Transport transport, Locks locks, Executor asyncCalls) {}
+    private record Shared(Transport transport, Locks locks, Executor transactions, Executor completions) {}
 
     /** `lock` is null if the application gave only a name and a token. */
     private record Fence(Guard guard, PawlLock lock) {}
@@ -55,7 +56,8 @@ public final class PawlClient extends Operations implements AutoCloseable {
     }
 
     private static Shared share(Transport transport) {
-        return new Shared(transport, new Locks(transport), Threads.atMost(Transport.CONCURRENT_CALLS));
+        return new Shared(transport, new Locks(transport), Threads.atMost(Transport.CONCURRENT_CALLS),
+            Threads.onDemand(Transport.CONCURRENT_CALLS));
     }
 
     public static PawlClientBuilder builder() {
@@ -94,20 +96,26 @@ public final class PawlClient extends Operations implements AutoCloseable {
 
     /** The same calls with futures. */
     public AsyncPawlClient async() {
-        return new AsyncPawlClient(this, shared.asyncCalls);
+        return new AsyncPawlClient(this, shared.transactions, shared.completions);
     }
 
     @Override
     public <R extends Message> R execute(Request<R> request) {
+        return Futures.block(cancel -> start(request, cancel));
+    }
+
+    <R extends Message> CompletableFuture<R> start(Request<R> request, Signal cancel) {
         if (request instanceof SetKeyRequest set && set.getIfValue().size() > URL_VALUE_BYTES) {
-            return request.replyIn(execute(new TxnRequest().addSteps(set.toStep())).getResultsList().get(0));
+            return start(new TxnRequest().addSteps(set.toStep()), cancel)
+                .thenApply(reply -> request.replyIn(reply.getResultsList().get(0)));
         }
         var call = new Call(request);
         call.write = request.route().writes() ? newWrite() : null;
         if (request instanceof ReadStreamRequest read) {
             call.longPollNanos = read.getWaitMs() * Deadline.MILLISECOND;
         }
-        return request.route().reply().apply(transport.send(call, transport.deadline(callNanos + call.longPollNanos)));
+        return transport.start(call, transport.deadline(callNanos + call.longPollNanos).cancelledBy(cancel))
+            .thenApply(request.route().reply());
     }
 
     /**
@@ -131,20 +139,26 @@ public final class PawlClient extends Operations implements AutoCloseable {
 
     /** Waits in the lock's queue until it is granted. The timeout applies only to joining the queue. */
     public PawlLock lock(LockOptions options) {
-        return shared.locks.acquire(options, Deadline.FOREVER, callNanos);
+        PawlLock lock = Futures.block(cancel -> startLock(options, Deadline.FOREVER, cancel));
+        lock.setHolder(Thread.currentThread());
+        return lock;
+    }
+
+    CompletableFuture<PawlLock> startLock(LockOptions options, long waitNanos, Signal cancel) {
+        return shared.locks.acquire(options, waitNanos, callNanos, cancel);
     }
 
     /** Empty if others still hold the lock after `wait`, which may be zero. */
     public Optional<PawlLock> tryLock(LockOptions options, Duration wait) {
+        Optional<PawlLock> lock = Futures.block(cancel -> startTryLock(options, wait, cancel));
+        lock.ifPresent(it -> it.setHolder(Thread.currentThread()));
+        return lock;
+    }
+
+    CompletableFuture<Optional<PawlLock>> startTryLock(LockOptions options, Duration wait, Signal cancel) {
         PawlClientBuilder.require(!wait.isNegative(), "the wait is negative");
-        try {
-            return Optional.of(shared.locks.acquire(options, Deadline.nanos(wait), callNanos));
-        } catch (PawlException error) {
-            if (error.code() != ErrorCode.LOCK_HELD) {
-                throw error;
-            }
-            return Optional.empty();
-        }
+        return Futures.orIf(startLock(options, Deadline.nanos(wait), cancel).thenApply(Optional::of),
+            ErrorCode.LOCK_HELD, Optional.empty());
     }
 
     /**
@@ -155,7 +169,11 @@ public final class PawlClient extends Operations implements AutoCloseable {
      * @throws ExecutionException with what the task has thrown
      */
     public <T> T lead(LockOptions options, LeaderTask<T> task) throws ExecutionException {
-        return LeaderLoop.run(transport, shared.locks, options, callNanos, task);
+        return Futures.block(cancel -> startLead(options, task, cancel)).get();
+    }
+
+    <T> CompletableFuture<LeaderLoop.Outcome<T>> startLead(LockOptions options, LeaderTask<T> task, Signal cancel) {
+        return new LeaderLoop<>(transport, task, cancel).run(shared.locks, options, callNanos);
     }
 
     /** The first holder of a lock, which is the leader of an election. */
@@ -187,7 +205,11 @@ public final class PawlClient extends Operations implements AutoCloseable {
 
     /** Returns when a node has confirmed the watch. The timeout applies only to that. */
     public Watcher watch(WatchRequest keys) {
-        return new Watcher(transport, keys, transport.deadline(callNanos));
+        return Futures.block(cancel -> startWatch(keys, cancel));
+    }
+
+    CompletableFuture<Watcher> startWatch(WatchRequest keys, Signal cancel) {
+        return Watcher.open(transport, keys, transport.deadline(callNanos).cancelledBy(cancel));
     }
 
     /** Returns when it has listed the keys of the default space that have the prefix. */

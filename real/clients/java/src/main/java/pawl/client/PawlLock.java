@@ -38,8 +38,9 @@ public final class PawlLock implements AutoCloseable {
     /** The cluster has accepted the release, so the lock has lasted until then. */
     private volatile boolean hasLasted;
     private volatile long leaseStart;
+    private long renewAt;
     /** The thread that runs the code under it, as far as is known. */
-    private volatile Thread holder = Thread.currentThread();
+    private volatile Thread holder;
 
     PawlLock(Claim claim, long leaseStart, long callNanos) {
         this.claim = claim;
@@ -47,16 +48,14 @@ public final class PawlLock implements AutoCloseable {
         this.callNanos = callNanos;
     }
 
-    /** `onEnd` runs when it no longer renews itself. */
-    void start(Runnable onEnd) {
+    /** Completes when it no longer renews itself. */
+    CompletableFuture<?> start() {
         PawlLock session = claim.options.session;
         if (session != null) {
             session.dependents.add(this);
         }
-        Threads.SHARED.execute(() -> {
-            keep();
-            onEnd.run();
-        });
+        renewAt = leaseStart + claim.leaseNanos / 4;
+        return Futures.repeat(() -> holds() ? renewWhenDue().thenApply(renewed -> null) : Futures.of(this));
     }
 
     void setHolder(Thread thread) {
@@ -148,7 +147,7 @@ public final class PawlLock implements AutoCloseable {
             throw new PawlException(ErrorCode.FENCED, "the lock " + Reporter.quoted(name()) + " has ended");
         }
         try {
-            claim.proclaim(owner, claim.transport.deadline(callNanos));
+            Futures.block(cancel -> claim.proclaim(owner, claim.transport.deadline(callNanos).cancelledBy(cancel)));
         } catch (PawlException error) {
             if (error.code() == ErrorCode.FENCED) {
                 isLossSeen = true;
@@ -190,7 +189,7 @@ public final class PawlLock implements AutoCloseable {
         }
         dependents.forEach(PawlLock::lose);
         List<PawlLock> running = List.copyOf(dependents);
-        Threads.SHARED.execute(() -> releaseAfter(running));
+        releaseAfter(running);
         if (awaitScopes(running)) {
             released.awaitUninterruptibly(RELEASE_WAIT_NANOS);
         }
@@ -206,51 +205,50 @@ public final class PawlLock implements AutoCloseable {
     }
 
     private void releaseAfter(List<PawlLock> running) {
-        try {
-            // Once the lease is over there is nothing left to release.
-            Deadline lease = Deadline.after(claim.leaseNanos > 0 ? claim.leaseNanos : Deadline.FOREVER);
-            if (running.stream().allMatch(it -> lease.await(it.scopeEnded, Deadline.FOREVER))) {
-                claim.release();
-                hasLasted = true;
-            }
-        } catch (PawlException error) {
-            if (error.code() == ErrorCode.FENCED) {
-                reportLoss();
-            } else {
-                Reporter.LOG.debug("cannot release a lock", error);
-            }
-        } finally {
-            released.fire();
-        }
+        // Once the lease is over there is nothing left to release.
+        Deadline lease = Deadline.after(claim.leaseNanos > 0 ? claim.leaseNanos : Deadline.FOREVER);
+        var scopes = running.stream().map(it -> lease.when(it.scopeEnded, Deadline.FOREVER));
+        CompletableFuture.allOf(scopes.toArray(CompletableFuture<?>[]::new))
+            .thenCompose(waited -> running.stream().allMatch(it -> it.scopeEnded.hasFired())
+                ? claim.release().thenRun(() -> hasLasted = true) : Futures.done())
+            .whenComplete((result, failure) -> {
+                if (isFenced(failure)) {
+                    reportLoss();
+                } else if (failure != null) {
+                    Reporter.debug("cannot release a lock", failure);
+                }
+                released.fire();
+            });
+    }
+
+    private static boolean isFenced(Throwable failure) {
+        return Futures.causeOf(failure) instanceof PawlException error && error.code() == ErrorCode.FENCED;
     }
 
     private long nanosUntilLoss() {
         return leaseStart + claim.leaseNanos / 5 * 4 - System.nanoTime();
     }
 
-    private void keep() {
+    /** Also completes when the lock ends, or its loss is due. */
+    private CompletableFuture<Void> renewWhenDue() {
         long lease = claim.leaseNanos;
-        long pause = lease / 4 - (System.nanoTime() - leaseStart);
-        while (holds()) {
-            Deadline trusted = claim.transport.deadline(lease > 0 ? nanosUntilLoss() : Deadline.FOREVER).or(ended);
-            if (!trusted.sleep(lease > 0 ? pause : Deadline.FOREVER)) {
-                continue;
+        Deadline trusted = claim.transport.deadline(lease > 0 ? nanosUntilLoss() : Deadline.FOREVER).or(ended);
+        return trusted.pause(lease > 0 ? renewAt - System.nanoTime() : Deadline.FOREVER)
+            .thenCompose(due -> trusted.isOver() ? Futures.done() : renew(trusted));
+    }
+
+    private CompletableFuture<Void> renew(Deadline trusted) {
+        long start = System.nanoTime();
+        return claim.renew(claim.leaseNanos, trusted).handle((renewed, failure) -> {
+            if (isFenced(failure)) {
+                lose();
+            } else if (failure == null && holds()) {
+                leaseStart = start;
             }
-            long start = System.nanoTime();
-            try {
-                claim.renew(lease, trusted);
-                if (holds()) {
-                    leaseStart = start;
-                }
-                pause = lease / 4 - (System.nanoTime() - start);
-            } catch (PawlException error) {
-                // Other refusals can pass, as when credentials are being replaced.
-                if (error.code() == ErrorCode.FENCED) {
-                    lose();
-                }
-                pause = lease / 16;
-            }
-        }
+            // Other refusals can pass, as when credentials are being replaced.
+            renewAt = failure == null ? start + claim.leaseNanos / 4 : System.nanoTime() + claim.leaseNanos / 16;
+            return null;
+        });
     }
 
     private void lose() {
@@ -270,7 +268,7 @@ public final class PawlLock implements AutoCloseable {
         // The application's callbacks may block.
         loss.completeAsync(() -> null, Threads.SHARED);
         if (!claim.transport.closed.hasFired()) {
-            Reporter.LOG.warn("lock lost name={} token={}", Reporter.quoted(name()), token());
+            Reporter.warn("lock lost name={} token={}", Reporter.quoted(name()), token());
         }
     }
 }

@@ -10,6 +10,8 @@ import org.slf4j.LoggerFactory;
 final class Reporter {
     static final Logger LOG = LoggerFactory.getLogger("pawl.client");
 
+    private static final Executor LOGGING = Threads.atMost(1);
+
     private final Executor inOrder = Threads.atMost(1);
     private final Consumer<ConnectionState> listener;
     private ConnectionState latest;
@@ -21,6 +23,15 @@ final class Reporter {
     /** For a user's text in a line of the log. */
     static String quoted(Object text) {
         return new TextNode(text.toString()).toString();
+    }
+
+    /** For the threads that serve all calls and locks, which a slow log must not delay. */
+    static void warn(String format, Object... arguments) {
+        LOGGING.execute(() -> LOG.warn(format, arguments));
+    }
+
+    static void debug(String message, Throwable cause) {
+        LOGGING.execute(() -> LOG.debug(message, cause));
     }
 
     synchronized void report(ConnectionState state) {

@@ -3,11 +3,10 @@ package pawl.client;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 
-/** Something that happens once. Unlike with a latch, a thread can wait for several ({@link Deadline}). */
+/** Something that happens once. Unlike with a latch, one can wait for several ({@link Deadline}). */
 final class Signal {
-    private final Set<Thread> waiters = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet(2);
     private volatile boolean hasFired;
 
     static Signal of(CompletableFuture<?> future) {
@@ -18,15 +17,16 @@ final class Signal {
 
     void fire() {
         hasFired = true;
-        waiters.forEach(LockSupport::unpark);
+        listeners.forEach(Runnable::run);
     }
 
     boolean hasFired() {
         return hasFired;
     }
 
-    Set<Thread> waiters() {
-        return waiters;
+    /** Check {@link #hasFired()} after adding one. It can run twice, and under any lock, so it may only wake. */
+    Set<Runnable> listeners() {
+        return listeners;
     }
 
     /** Keeps an interrupt for the caller. Returns whether it has fired. */

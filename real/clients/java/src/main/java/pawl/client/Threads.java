@@ -2,7 +2,10 @@ package pawl.client;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -10,6 +13,14 @@ import java.util.concurrent.TimeUnit;
 final class Threads {
     /** For tasks that may wait without limit. */
     static final Executor SHARED = Executors.newCachedThreadPool(Threads::daemon);
+    /** Continues all calls after their waits, and so renews all locks. It runs no code of the application. */
+    static final ScheduledThreadPoolExecutor EVENTS = new ScheduledThreadPoolExecutor(1, Threads::daemon);
+
+    static {
+        EVENTS.setRemoveOnCancelPolicy(true);
+        EVENTS.setKeepAliveTime(10, TimeUnit.SECONDS);
+        EVENTS.allowCoreThreadTimeOut(true);
+    }
 
     private Threads() {}
 
@@ -19,6 +30,11 @@ final class Threads {
             Threads::daemon);
         pool.allowCoreThreadTimeOut(true);
         return pool;
+    }
+
+    /** Unlike {@link #atMost}, it starts a thread only if none is idle. */
+    static Executor onDemand(int count) {
+        return new ForkJoinPool(count, pool -> new ForkJoinWorkerThread(pool) {}, null, true);
     }
 
     static Thread daemon(Runnable task) {

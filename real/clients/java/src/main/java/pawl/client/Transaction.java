@@ -4,13 +4,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import pawl.client.api.BeginReply;
 import pawl.client.api.BeginRequest;
 import pawl.client.api.CommitRequest;
-import pawl.client.api.ExecuteReply;
-import pawl.client.api.ExecuteRequest;
 import pawl.client.api.Message;
 import pawl.client.api.Request;
 import pawl.client.api.RollbackRequest;
@@ -35,17 +32,16 @@ public final class Transaction extends Operations {
     private final Deadline deadline;
     private final List<Step> buffer = new ArrayList<>();
     private int bufferBytes;
-    /** From the latest response. */
-    private String token;
+    private final Token token;
     /** A conflict, or the end of the run. */
     private PawlException end;
     /** The body can catch it, and the commit would then lack that write. */
     private RuntimeException failedWrite;
 
-    private Transaction(Transport transport, Deadline deadline, String token) {
+    private Transaction(Transport transport, Deadline deadline, String begun) {
         this.transport = transport;
         this.deadline = deadline;
-        this.token = token;
+        token = new Token(this::send, begun);
     }
 
     static <T> T run(Transport transport, Deadline deadline, Write write, Function<Transaction, T> body) {
@@ -54,8 +50,8 @@ public final class Transaction extends Operations {
         for (String retry = "";;) {
             Transaction run;
             try {
-                var begun = new BeginReply(transport.send(new Call(new BeginRequest().setRetry(retry)), deadline));
-                run = new Transaction(transport, deadline, begun.getTransaction());
+                run = new Transaction(transport, deadline, retry.isEmpty() ? "" : new BeginReply(
+                    transport.send(new Call(new BeginRequest().setRetry(retry)), deadline)).getTransaction());
             } catch (PawlException error) {
                 if (error.code() != ErrorCode.CONFLICT) {
                     throw error;
@@ -75,6 +71,9 @@ public final class Transaction extends Operations {
             } finally {
                 retry = run.finish();
             }
+            if (retry.isEmpty()) {
+                deadline.sleep(pauses.nextNanos());
+            }
         }
     }
 
@@ -89,7 +88,7 @@ public final class Transaction extends Operations {
     /** Runs the requests in one round trip. {@link Request#replyIn} reads each result. */
     public synchronized List<StepResult> executeBatch(List<? extends Request<?>> requests) {
         try {
-            return flush(requests);
+            return end == null && buffer.isEmpty() && requests.isEmpty() ? List.of() : flush(requests);
         } catch (RuntimeException error) {
             if (failedWrite == null && requests.stream().anyMatch(it -> it.route().writes())) {
                 failedWrite = error;
@@ -102,21 +101,15 @@ public final class Transaction extends Operations {
         if (end != null) {
             throw end.ofCall(null);
         }
-        var all = new ExecuteRequest().setTransaction(token);
-        buffer.forEach(all::addSteps);
-        requests.forEach(it -> all.addSteps(it.toStep()));
-        if (buffer.isEmpty() && requests.isEmpty()) {
-            return List.of();
-        }
-        var reply = new ExecuteReply(send(new Call(all)));
-        List<StepResult> results = reply.getResultsList().subList(buffer.size(), buffer.size() + requests.size());
-        token = reply.getTransaction();
+        var all = new ArrayList<>(buffer);
+        requests.forEach(it -> all.add(it.toStep()));
+        List<StepResult> results = token.execute(all).subList(buffer.size(), all.size());
         buffer.clear();
         bufferBytes = 0;
         return results;
     }
 
-    /** Each request carries all earlier writes in its token, so a write that returns nothing can wait. */
+    /** A write that returns nothing can wait for the next request. */
     private boolean delay(SetKeyRequest set) {
         var fields = new ArrayList<String>();
         set.json().fieldNames().forEachRemaining(fields::add);
@@ -135,8 +128,12 @@ public final class Transaction extends Operations {
             throw new PawlException(code, "nothing was committed, because a write failed: " + failedWrite.getMessage(),
                 failedWrite);
         }
-        flush(List.of());
-        var call = new Call(new CommitRequest().setTransaction(token));
+        if (end != null || !token.isInParts() && (!buffer.isEmpty() || token.whole().isEmpty())) {
+            flush(List.of());
+        }
+        var request = new CommitRequest().setTransaction(token.whole());
+        buffer.forEach(request::addSteps);
+        var call = new Call(request);
         call.write = write;
         send(call);
     }
@@ -160,15 +157,14 @@ public final class Transaction extends Operations {
     /** A failure does not matter, because pins expire. */
     private synchronized void releasePins(boolean hasPins) {
         if (hasPins) {
-            var call = new Call(new RollbackRequest().setTransaction(token));
-            CompletableFuture.runAsync(
-                () -> transport.send(call, transport.deadline(Deadline.SECOND)), Threads.SHARED);
+            var call = new Call(new RollbackRequest().setTransaction(token.whole()));
+            transport.start(call, transport.deadline(Deadline.SECOND));
         }
     }
 
     /** Returns the last token. */
     private synchronized String finish() {
         end = new PawlException(ErrorCode.CLOSED, "the transaction has ended");
-        return token;
+        return token.whole();
     }
 }

@@ -1,6 +1,7 @@
 package pawl.client;
 
 import java.util.Iterator;
+import java.util.concurrent.CompletableFuture;
 import pawl.client.api.Event;
 import pawl.client.api.WatchReply;
 import pawl.client.api.WatchRequest;
@@ -20,13 +21,21 @@ public final class Watcher implements Iterable<Event>, AutoCloseable {
     private Backoff pauses = new Backoff();
     private volatile EventStream stream;
 
-    Watcher(Transport transport, WatchRequest keys, Deadline start) {
+    private Watcher(Transport transport, WatchRequest keys) {
         PawlClientBuilder.require(!keys.json().has("key") || !keys.getKey().isEmpty(), "the key is empty");
         this.transport = transport;
         request = new WatchRequest(keys.json().deepCopy());
         open = transport.deadline(Deadline.FOREVER).or(closed);
+    }
+
+    /** Completes when a node has confirmed the watch. */
+    static CompletableFuture<Watcher> open(Transport transport, WatchRequest keys, Deadline deadline) {
+        var watcher = new Watcher(transport, keys);
         // The first response has no events.
-        request.setCursor(connect(start).getCursor());
+        return watcher.connect(deadline).thenApply(first -> {
+            watcher.request.setCursor(first.getCursor());
+            return watcher;
+        });
     }
 
     /** With this, another watch of the same keys resumes after the batch that was returned last. */
@@ -36,14 +45,20 @@ public final class Watcher implements Iterable<Event>, AutoCloseable {
 
     /** Waits for the next changes, or for a report of progress without any. Fails with CLOSED once it is closed. */
     public WatchReply nextBatch() {
-        try {
-            WatchReply batch = receive();
-            request.setCursor(batch.getCursor());
-            return batch;
-        } catch (PawlException error) {
-            close();
-            throw error;
-        }
+        return Futures.block(this::next);
+    }
+
+    CompletableFuture<WatchReply> next(Signal cancel) {
+        Deadline waiting = open.cancelledBy(cancel);
+        Signal arrived = stream.arrived();
+        return waiting.when(arrived, SILENCE_NANOS + transport.attemptTimeoutNanos)
+            .thenCompose(ended -> receive(waiting, arrived.hasFired())).whenComplete((batch, failure) -> {
+                if (failure == null) {
+                    request.setCursor(batch.getCursor());
+                } else {
+                    close();
+                }
+            });
     }
 
     /** Its hasNext() waits for a change, and returns false once the watcher is closed. */
@@ -67,24 +82,28 @@ public final class Watcher implements Iterable<Event>, AutoCloseable {
         stream.close();
     }
 
-    private WatchReply connect(Deadline deadline) {
+    private CompletableFuture<WatchReply> connect(Deadline deadline) {
         var call = new Call("GET /v1/watch", request.json());
-        call.stream = opened -> stream = opened;
-        return new WatchReply(transport.send(call, deadline));
+        call.stream = opened -> {
+            stream = opened;
+            if (closed.hasFired()) {
+                opened.close();
+            }
+        };
+        return transport.start(call, deadline).thenApply(WatchReply::new);
     }
 
-    private WatchReply receive() {
+    private CompletableFuture<WatchReply> receive(Deadline waiting, boolean hasArrived) {
         Nodes.Target target = stream.target();
-        boolean hasArrived = open.await(stream.arrived(), SILENCE_NANOS + transport.attemptTimeoutNanos);
-        if (open.isOver()) {
-            throw transport.interruption(open, null);
+        if (waiting.isOver()) {
+            throw transport.interruption(waiting, null);
         }
         Attempt.Result result = hasArrived ? stream.take()
             : Attempt.Result.unanswered(new PawlException(ErrorCode.TIMED_OUT, target + " has fallen silent"));
         PawlException failure = result.failure();
         if (failure == null) {
             pauses = new Backoff();
-            return new WatchReply(result.reply());
+            return Futures.of(new WatchReply(result.reply()));
         }
         stream.close();
         if (!result.hasResponse()) {
@@ -94,7 +113,6 @@ public final class Watcher implements Iterable<Event>, AutoCloseable {
         } else if (failure.code() != ErrorCode.UNAUTHENTICATED || !transport.nodes.reload(target)) {
             throw failure.ofCall(null);
         }
-        open.sleep(pauses.nextNanos());
-        return connect(open);
+        return waiting.pause(pauses.nextNanos()).thenCompose(ended -> connect(waiting));
     }
 }
