@@ -148,6 +148,22 @@ TEST(Leases, ALeaderWhoseClusterTimeIsBehindKeepsItsPromise) {
   EXPECT_EQ(held_at(cluster, third), 1U) << "for two seconds, its holder was told";
 }
 
+TEST(Leases, ANewLeaderThatCannotLogTheTimePromisesNothing) {
+  Cluster cluster(3);
+  const std::uint64_t first = elect_and_lock(cluster, seconds(60));
+  cluster.pass(seconds(1));
+  ASSERT_EQ(entries_of_renewal(cluster, first, seconds(60)), 1U);
+  cluster.pass(milliseconds(200));
+  cluster.cut(first);
+  for (const std::uint64_t id : {1U, 2U, 3U}) cluster.step(id, DiskRoom{0});
+  const std::uint64_t second = cluster.elect();
+  ASSERT_NE(second, 0U);
+  const ClientRef client = cluster.ask(second, machine::Request{{}, machine::LockRenew{"a", 1, seconds(60)}});
+  cluster.settle();
+  ASSERT_TRUE(cluster.answer(client));
+  EXPECT_FALSE(cluster.answer(client)->outcome) << "the others may count from an earlier moment than it does";
+}
+
 TEST(Leases, NobodyRenewsAtALeaderThatIsCutOff) {
   Cluster cluster(3);
   const std::uint64_t leader = elect_and_lock(cluster, seconds(60));
