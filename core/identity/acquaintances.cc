@@ -128,6 +128,7 @@ void Acquaintances::listen_anew() {
       membership_.set_first_admin(greeting.first_admin);
     if (is_newcomer(greeting) && keeps_up(greeting, membership_)) newcomers_.push_back(member_at(node));
   }
+  if (!newcomers_.empty() && awaits_more_members()) newcomers_.clear();
   std::erase_if(greetings_,
                 [&](const auto& it) { return !is_member(it.first) && !voices_.contains(it.first); });
   compare_with_rivals();
@@ -145,6 +146,12 @@ ClusterRank Acquaintances::own_rank() const {
   return {.name = cluster_name(membership_.known().record),
           .source = membership_.known().source,
           .votes_alone = has_one_voter(newest.members)};
+}
+
+bool Acquaintances::awaits_more_members() const {
+  const KnownCluster& known = membership_.known();
+  return !known.source.empty() && 2 * vacant_addresses().size() > known.addresses.size() &&
+         own_rank().votes_alone;
 }
 
 void Acquaintances::compare_with_rivals() {

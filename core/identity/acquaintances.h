@@ -148,6 +148,9 @@ class Acquaintances {
   /// From when it first has such a rival until initialize(), this node hears no peer, and its host refuses
   /// all requests.
   bool yields() const { return !membership_.known().yielded_to.empty(); }
+  /// A restored cluster yields only while it has one voter. So it admits no other as long as the old cluster
+  /// could return with a majority of the members' addresses.
+  bool awaits_more_members() const;
   /// All other members, and all who call and are answered.
   AddressBook links() const;
   /// `node` is kNobody at a door.

@@ -38,9 +38,9 @@ bool has_one_voter(const raft::Configuration& members) {
 }
 
 bool yields_to(const ClusterRank& own, const ClusterRank& other) {
-  if (own.source.empty() || other.source.empty()) return !own.source.empty();
-  // A stray restore must not stop a cluster that has its members.
-  if (own.votes_alone != other.votes_alone) return own.votes_alone;
+  // No caller may stop a cluster that has its members.
+  if (own.source.empty() || !own.votes_alone) return false;
+  if (other.source.empty() || !other.votes_alone) return true;
   // The source has the writes that its backup lacks.
   if (own.source == other.name || other.source == own.name) return own.source == other.name;
   return other.name < own.name;

@@ -28,7 +28,7 @@ struct ClusterRank {
   bool votes_alone = false;
 };
 
-/// Of two different clusters, at most one yields to the other. One that was never restored yields to none.
+/// Of two different clusters, at most one yields to the other. Only a restored one with a single voter does.
 bool yields_to(const ClusterRank& own, const ClusterRank& other);
 
 /// Another cluster, as far as its nodes run at the addresses of this cluster's members.

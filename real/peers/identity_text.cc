@@ -200,6 +200,9 @@ std::string waiting_text(const identity::Acquaintances& others) {
   if (membership.is_left_behind())
     return "this data directory predates the cluster's bootstrap; if this persists while all other members "
            "are running, restart this node with an empty data directory";
+  if (membership.is_guest() && others.awaits_more_members())
+    return "the cluster was restored, and admits no node until half of its members run; start the others "
+           "with empty data directories, or remove them with `pawl member remove`";
   if (membership.is_held() && membership.lacks_order()) return init_text(membership);
   if (membership.is_held() && membership.known().addresses.size() == 1)
     return "listening for an earlier cluster before the bootstrap";

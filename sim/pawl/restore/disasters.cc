@@ -346,6 +346,7 @@ class Disasters {
     if (!node->await_all_voters()) report("the other nodes of the restored cluster do not join it");
     report(check_return_of_source(me_));
     if (chance("restore.beside_a_cluster", 30)) report(check_restore_beside_a_cluster(me_.choices()));
+    if (chance("restore.grows", 10)) report(check_growth_of_a_restore(me_.choices()));
     if (chance("restore.wipes_founders", 10)) report(check_wiped_founders(me_.choices()));
     return is_replaced ? nullptr : std::move(node);
   }

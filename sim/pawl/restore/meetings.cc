@@ -115,8 +115,7 @@ std::pair<MeetingCluster, MeetingCluster> draw_meeting(Choices& choices) {
   restored.spelling = choices.choose("restore.spelling", Neighbourhood::kSpellings);
   restored.source = choices.chance("restore.beside_its_source", 400'000) ? earlier.name() : lost;
   if (choices.chance("restore.beside_a_restored_cluster", 700'000)) earlier.source = lost;
-  if (!earlier.source.empty() && choices.chance("restore.earlier_votes_alone", 300'000))
-    earlier.only_voter = 2;
+  if (choices.chance("restore.earlier_votes_alone", 300'000)) earlier.only_voter = 2;
   if (!choices.chance("restore.has_all_voters", 200'000)) restored.only_voter = 1;
   for (std::uint64_t machine = 2; machine <= nodes; ++machine) {
     if (!choices.chance("restore.machine_is_free", 250'000))
@@ -259,13 +258,36 @@ std::string check_wiped_founders(Choices& choices) {
   });
 }
 
+std::string check_growth_of_a_restore(Choices& choices) {
+  const std::uint64_t nodes = 3 + choices.choose("restore.growing_nodes", 5);
+  const MeetingCluster restored{.number = 1,
+                                .nodes = nodes,
+                                .founders = nodes,
+                                .only_voter = 1,
+                                .source = MeetingCluster{.number = 2, .founders = nodes}.name(),
+                                .machines = {1}};
+  Neighbourhood neighbourhood(choices);
+  restored.start_in(neighbourhood);
+  const std::uint64_t running = 2 + choices.choose("restore.empty_nodes", nodes - 1);
+  for (NodeId node{2}; node.value <= running; node = node.next()) {
+    const auto known =
+        identity::first_start({.id = node, .members = restored.addresses(nodes)}, 100 + node.value);
+    neighbourhood.start(node.value, {.known = known.value()});
+  }
+  neighbourhood.run(kMeetingIsHeard, finds_nothing);
+  const std::size_t admitted = neighbourhood.at(1)->newcomers().size();
+  if (2 * (nodes - running) > nodes)
+    return admitted == 0 ? "" : "a restored node takes a second voter while the old cluster could return";
+  return admitted == running - 1 ? "" : "a restored node does not admit the empty members";
+}
+
 std::string check_restore_beside_a_cluster(Choices& choices) {
   const auto meeting = draw_meeting(choices);
   const MeetingCluster& earlier = meeting.first;
   const MeetingCluster& restored = meeting.second;
   const bool is_restored_later = choices.chance("restore.comes_second", 600'000);
-  const bool must_be_kept = earlier.could_serve() &&
-                            (earlier.source.empty() || (earlier.only_voter == 0 && restored.only_voter != 0));
+  const bool must_be_kept = earlier.could_serve() && (earlier.source.empty() || earlier.only_voter == 0);
+  const bool has_its_voters = restored.could_serve() && restored.only_voter == 0;
   PAWL_SOMETIMES("restore.stray-meets-a-restored-cluster", must_be_kept && !earlier.source.empty());
   Neighbourhood neighbourhood(choices);
   (is_restored_later ? earlier : restored).start_in(neighbourhood);
@@ -273,11 +295,14 @@ std::string check_restore_beside_a_cluster(Choices& choices) {
   (is_restored_later ? restored : earlier).start_in(neighbourhood);
   std::string fault = neighbourhood.run(kMeetingIsHeard, [&] {
     if (must_be_kept && !earlier.serves_in(neighbourhood)) return "a stray restore stops a healthy cluster";
-    if (must_be_kept && is_restored_later && restored.serves_in(neighbourhood))
+    if (has_its_voters && !restored.serves_in(neighbourhood))
+      return "a caller stops a restored cluster that has its voters";
+    if (must_be_kept && !has_its_voters && is_restored_later && restored.serves_in(neighbourhood))
       return "a restored node serves before it has heard the cluster at its members' addresses";
     return "";
   });
-  if (!fault.empty()) return fault;
+  PAWL_SOMETIMES("restore.stray-node-calls-a-restored-cluster", must_be_kept && has_its_voters);
+  if (!fault.empty() || (must_be_kept && has_its_voters)) return fault;
   const bool earlier_serves = earlier.serves_in(neighbourhood);
   const bool restored_serves = restored.serves_in(neighbourhood);
   if (earlier_serves && restored_serves) return "two clusters serve at each other's addresses";

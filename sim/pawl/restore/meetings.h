@@ -1,5 +1,5 @@
 #pragma once
-// The operator starts a new cluster at the addresses of one that still runs. Both functions return what is
+// The operator starts a new cluster at the addresses of one that still runs. The functions return what is
 // wrong, or an empty string.
 
 #include <string>
@@ -12,8 +12,13 @@ namespace pawl::sim {
 /// and once a later member has called, the order must be forced.
 std::string check_wiped_founders(Choices& choices);
 
+/// Some of a restored node's members start with empty disks. It must keep the only vote while the other
+/// machines could give the old cluster a majority.
+std::string check_growth_of_a_restore(Choices& choices);
+
 /// A backup is restored on one machine of a cluster that is its source, an earlier restore, or unrelated.
-/// Exactly one of the two may serve, and the other waits for the operator even if that one falls silent.
+/// A restored node that votes alone never serves beside the other, and a cluster with its voters is never
+/// stopped. A node that has yielded waits for the operator even if the other cluster falls silent.
 std::string check_restore_beside_a_cluster(Choices& choices);
 
 }  // namespace pawl::sim

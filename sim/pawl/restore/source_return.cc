@@ -57,6 +57,13 @@ std::string check_return_of_source(PawlSession& me) {
   for (std::uint64_t node = 1; node <= hosts; ++node)
     known.addresses[{node}] = machine_of(node, is_drill ? "d" : "m");
   identity::Acquaintances restored(identity::Membership(known), {}, std::nullopt);
+  const bool has_voters = me.choices().chance("restore.has_all_voters", 200'000);
+  if (!has_voters) {
+    raft::Configuration alone;
+    alone.voters = {NodeId{1}};
+    for (NodeId node{2}; node.value <= hosts; node = node.next()) alone.learners.push_back(node);
+    restored.follow(alone, {.since = LogIndex{1}, .members = alone});
+  }
 
   std::set<std::uint64_t> callers;
   const auto groups = me.oracles().groups();
@@ -65,7 +72,7 @@ std::string check_return_of_source(PawlSession& me) {
     const auto calls = [&](NodeId member) { return callers.contains(node_of(member).value); };
     const bool can_serve = std::ranges::any_of(
         groups, [&](const Oracles& it) { return has_majority(it.logs().committed_members(), calls); });
-    must_yield = must_yield || (can_serve && !is_drill);
+    must_yield = must_yield || (can_serve && !is_drill && !has_voters);
     if (restored.yields() == must_yield) return {};
     return fmt::format("the restored cluster {} while nodes {} of {} call",
                        restored.yields() ? "yields" : "serves", fmt::join(callers, ", "),
