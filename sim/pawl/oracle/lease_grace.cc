@@ -32,6 +32,9 @@ void LeaseGrace::stepped(const NodeStep& step) {
     if (!step.status.is_applying || applied != step.status.applied) process.applying.reset();
   }
   if (step.status.is_applying && !process.applying) process.applying = {step.status.applied, step.now};
+  if (const Duration waited = process.log_wait.stepped(step);
+      silence_max_ != Duration{} && waited > silence_max_)
+    add_slow_work(step.now - waited, step.now);
   // The group takes part in a slow step, or learns of it in its next one.
   const Duration slow_step = step.slow_time - std::exchange(process.slow_time, step.slow_time);
   if (slow_step > Duration{}) add_slow_work(step.slow_until - slow_step, step.slow_until);

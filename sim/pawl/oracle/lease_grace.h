@@ -12,6 +12,7 @@
 #include "sim/oracle/findings.h"
 #include "sim/pawl/oracle/committed_entry.h"
 #include "sim/pawl/oracle/log_book.h"
+#include "sim/pawl/oracle/log_wait.h"
 #include "sim/pawl/oracle/step_seen.h"
 
 namespace pawl::sim {
@@ -37,6 +38,7 @@ class LeaseGrace {
     /// Its latest uninterrupted slow work.
     Instant slow_from{};
     Instant slow_until{INT64_MIN / 2};
+    LogWait log_wait{};
   };
   using Claim = std::pair<std::string, std::uint64_t>;
   struct Holder {
