@@ -89,6 +89,8 @@ struct Options {
   /// timeouts, and stays there for `follow_for` (workload.h); 0: never.
   std::uint64_t follow_requests = 0;
   Duration follow_for = seconds(60);
+  /// See Liveness::is_on_probation(). With the default election timeout, the longest one is five minutes.
+  std::uint32_t probation_doublings_max = 8;
   /// If set, the groups of a node share the limits that limits_in() returns, and each gets at least this
   /// much.
   std::optional<Resources> group_minimum{};

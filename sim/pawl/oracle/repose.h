@@ -12,10 +12,11 @@
 namespace pawl::sim {
 
 /// For how long nobody asks anything at the end of such a run. A node that has come back is given groups
-/// after 4 election timeouts, and a hand-over that failed is tried again after 10.
+/// after 4 election timeouts or its probation, and a hand-over that failed is tried again after 10.
 inline Duration time_to_repose(const node::Options& options) {
   const Duration drawn = options.follow_requests > 0 ? options.follow_for : Duration{};
-  return options.raft.election_timeout * 25 + options.rest_after + drawn + seconds(3);
+  const std::int64_t probation = std::int64_t{4} << options.probation_doublings_max;
+  return options.raft.election_timeout * (21 + probation) + options.rest_after + drawn + seconds(3);
 }
 
 class Repose {
