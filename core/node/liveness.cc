@@ -1,6 +1,7 @@
 #include "core/node/liveness.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/marks.h"
 #include "core/base/member_id.h"
@@ -37,6 +38,9 @@ bool Liveness::hear(NodeId member, Instant now, const Pulse& pulse) {
     std::erase_if(
         peers_, [&](const auto& it) { return node_of(it.first) == node_of(member) && !it.second.is_alive; });
   Peer& peer = peers_[member];
+  if (is_news || !pulse.can_lead) note_failure(peer);
+  if (pulse.can_lead && std::exchange(peer.is_failing, false))
+    peer.failures = std::min(peer.failures, doublings_max_) + 1;
   const Instant since = is_news ? now : std::min(peer.can_lead_since, now);
   const Reach reach = compare_reach(pulse, reach_);
   peer = {.life = pulse.life,
@@ -47,12 +51,29 @@ bool Liveness::hear(NodeId member, Instant now, const Pulse& pulse) {
           .reach = reach,
           .reach_since = is_news || reach != peer.reach ? now : peer.reach_since,
           .has_room_since = pulse.is_tight ? kNever : std::min(peer.has_room_since, now),
-          .busy_at = peer.busy_at};
+          .busy_at = peer.busy_at,
+          .failures = peer.failures,
+          .is_failing = peer.is_failing};
   if (pulse.zone.empty())
     zones_.erase(node_of(member));
   else
     zones_[node_of(member)] = pulse.zone;
   return is_news;
+}
+
+Duration Liveness::probation(std::uint32_t doublings) const {
+  return timeout_ * (kSteadyTimeouts * (std::int64_t{1} << doublings));
+}
+
+void Liveness::note_failure(Peer& peer) const {
+  if (peer.can_lead_since == kNever) return;
+  if (peer.heard_at - peer.can_lead_since > probation(doublings_max_ + 1)) peer.failures = 0;
+  peer.is_failing = true;
+}
+
+bool Liveness::is_on_probation(NodeId member, Instant now) const {
+  const Peer peer = of(member);
+  return peer.failures > 1 && peer.can_lead_since > now - probation(peer.failures - 1);
 }
 
 std::string_view Liveness::zone_of(NodeId member) const {
@@ -75,6 +96,7 @@ bool Liveness::has_tight_peer(Instant now) const {
 void Liveness::lose(NodeId member) {
   const auto peer = peers_.find(member);
   if (peer == peers_.end()) return;
+  note_failure(peer->second);
   peer->second.is_alive = false;
   peer->second.can_lead_since = kNever;
 }
@@ -112,6 +134,8 @@ void Liveness::count_reach(const raft::Configuration& members, NodeId self) {
   reach_ = static_cast<std::uint64_t>(std::ranges::count_if(members.voters, [&](NodeId voter) {
     return voter == self || (is_alive(voter) && !of(voter).misses_this_node);
   }));
+  if (has_quorum(members, self)) return;
+  for (auto& [member, peer] : peers_) peer.is_failing = false;
 }
 
 Reach Liveness::reach_of(NodeId member) const {

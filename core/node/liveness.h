@@ -34,6 +34,10 @@ struct Pulse {
 /// A host stops speaking for a node whose step has taken this long: that node may never return.
 inline constexpr Duration kBusyMax = seconds(10);
 
+/// In election timeouts: how long a node must be able to lead before it is handed a group. One that has just
+/// come may still be reading its disk, or go again.
+inline constexpr std::int64_t kSteadyTimeouts = 4;
+
 /// One step of a node that took longer than a heartbeat interval.
 struct Stall {
   Instant from{};
@@ -46,7 +50,8 @@ enum class Reach : std::uint8_t { Smaller, Equal, Greater };
 class Liveness {
  public:
   /// Who has said nothing for `timeout` is taken for dead.
-  explicit Liveness(Duration timeout) : timeout_(timeout) {}
+  explicit Liveness(Duration timeout, std::uint32_t probation_doublings_max = 0)
+      : timeout_(timeout), doublings_max_(probation_doublings_max) {}
 
   /// True if that is news: the member was taken for dead, or it is another process now.
   bool hear(NodeId member, Instant now, const Pulse& pulse);
@@ -68,6 +73,9 @@ class Liveness {
   Instant heard_at(NodeId member) const { return of(member).heard_at; }
   /// Since when it has been there and said that it can lead; kNever: it does not.
   Instant can_lead_since(NodeId member) const { return of(member).can_lead_since; }
+  /// Whether it keeps failing, and has not stayed well for long enough. Each further failure doubles that
+  /// time. The failures are forgotten once it has been well for twice the longest one.
+  bool is_on_probation(NodeId member, Instant now) const;
 
   /// Since when its disk quota has had room; kNever: it has none.
   Instant has_room_since(NodeId member) const { return of(member).has_room_since; }
@@ -101,10 +109,17 @@ class Liveness {
     Instant reach_since{};
     Instant has_room_since{INT64_MIN / 2};
     Instant busy_at{INT64_MIN / 2};
+    /// How often it has ceased to be able to lead. A current failure counts once it is over, unless this
+    /// node was cut off meanwhile.
+    std::uint32_t failures = 0;
+    bool is_failing = false;
   };
   Peer of(NodeId member) const;
+  Duration probation(std::uint32_t doublings) const;
+  void note_failure(Peer& peer) const;
 
   Duration timeout_;
+  std::uint32_t doublings_max_;
   std::uint64_t reach_ = 0;
   Instant last_busy_at_{INT64_MIN / 2};
   std::map<NodeId, Peer> peers_;

@@ -45,7 +45,7 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
       disk_quota_(options.groups),
       clocks_(options.raft.self),
       pipelines_(options),
-      liveness_(options.raft.election_timeout),
+      liveness_(options.raft.election_timeout, options.probation_doublings_max),
       placement_(options.raft.members, options.groups, options.replicas),
       disk_(options.disk),
       round_at_(now.monotonic),

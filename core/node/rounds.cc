@@ -13,9 +13,8 @@
 namespace pawl::node {
 namespace {
 
-/// In election timeouts. Who has just come may still be reading its disk, or go again.
-constexpr std::int64_t kSteady = 4;
-/// Nodes that do not agree on who is there would hand a group to and fro; each time its clients wait.
+/// In election timeouts. Nodes that do not agree on who is there would hand a group to and fro; each time its
+/// clients wait.
 constexpr std::int64_t kKept = 10;
 /// Groups that one round looks at, for each that may take a step because of it.
 constexpr std::uint64_t kLooksPerStep = 4;
@@ -52,7 +51,7 @@ void Node::make_rounds(Work& work) {
   const auto state_of = [&](GroupId id) -> const machine::StateMachine& { return group(id).machine(); };
   coordinator_->tick(state_of, liveness_, options_, now);
   pass_on_coordinator_output(work);
-  const Instant steady_since = now - options_.raft.election_timeout * kSteady;
+  const Instant steady_since = now - options_.raft.election_timeout * kSteadyTimeouts;
   const Steward steward(raft_of(kFirstGroup), placement_, liveness_, steady_since,
                         tight_since_ <= steady_since);
   mind_the_first(steward, now);
@@ -139,7 +138,7 @@ Zones Node::unrecorded_zones() const {
 void Node::mind_the_first(const Steward& steward, Instant now) {
   const raft::Raft& first = raft_of(kFirstGroup);
   // Who is handed it so that the one before can be removed must have time for that.
-  if (!first.is_leader()) places_.front().keep_until = now + options_.raft.election_timeout * kSteady;
+  if (!first.is_leader()) places_.front().keep_until = now + options_.raft.election_timeout * kSteadyTimeouts;
   if (!first.is_leader() || first.members_since() > first.status().commit) return;
   if (first.members().is_joint()) {
     if (!first.options().ends_changes) end_the_change(steward, now);
@@ -189,6 +188,9 @@ bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
   const Term term = raft_of(id).term();
   const bool keeps_it = now < place.keep_until && (steward.stays(id) || place.handed_over_in == term);
   if (successor == kNobody || keeps_it) return false;
+  const bool waits = liveness_.is_on_probation(successor, now) && steward.can_keep(id);
+  PAWL_SOMETIMES("node.failing-node-is-handed-no-group", waits);
+  if (waits) return false;
   place.handed_over_in = term;
   PAWL_SOMETIMES("node.hands-a-group-over-to-share-the-lead");
   place.keep_until = now + options_.raft.election_timeout * kKept;

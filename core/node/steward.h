@@ -48,6 +48,8 @@ class Steward {
   bool is_outranked() const;
   /// Whether this node is to vote in the group.
   bool stays(GroupId id) const { return votes(self_) && placement_.has(id, self_); }
+  /// Whether this node would give the group up only for balance or priority.
+  bool can_keep(GroupId id) const { return stays(id) && !is_tight_ && !is_outreached_; }
 
  private:
   bool is_alive(NodeId member) const { return member == self_ || liveness_.is_alive(member); }

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
+#include "real/base/clock.h"
 
 namespace pawl::real::api {
 namespace {
@@ -106,6 +107,8 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_directory_level(from.lineage.directory_level);
   to.set_ready(from.is_ready);
   to.set_disk_stalled(from.node.disk_hangs);
+  if (const node::SlowWrite& slow = from.node.slow_write; read_monotonic() - slow.ended < seconds(60))
+    to.set_slow_write_ms(static_cast<std::uint64_t>(slow.took.ns / milliseconds(1).ns));
   to.set_disk_full(from.node.disk_is_full);
   to.set_changing(from.is_changing);
   to.set_cluster_name(from.lineage.cluster);

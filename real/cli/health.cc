@@ -125,6 +125,10 @@ std::vector<std::string> health_warnings(const Survey& survey) {
           fmt::format("node {} runs with --insecure: without TLS and access control, anyone who reaches it "
                       "has every right",
                       id));
+  for (const auto& [id, node] : survey.nodes)
+    if (node.status.slow_write_ms() > 0)
+      warnings.push_back(fmt::format("the disk of node {} is slow: a write took {} ms in the last minute", id,
+                                     node.status.slow_write_ms()));
   std::uint64_t oldest_hold_ms = 0;
   for (const auto& [id, node] : survey.nodes)
     oldest_hold_ms = std::max(oldest_hold_ms, node.status.oldest_hold_ms());

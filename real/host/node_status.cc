@@ -14,6 +14,7 @@ namespace {
 
 void add_counts(const node::Status& group, node::Status& all) {
   all.disk_hangs = all.disk_hangs || group.disk_hangs;
+  all.slow_write = std::ranges::max(all.slow_write, group.slow_write, {}, &node::SlowWrite::ended);
   all.waiting_requests += group.waiting_requests;
   all.waiting_bytes += group.waiting_bytes + group.forwarded_bytes;
   all.sequences += group.sequences;

@@ -10,7 +10,7 @@ pawl_library(pawl_under_test
   oracle/refusal_causes.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_order.cc oracle/lock_service.cc
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
   oracle/disk_growth.cc oracle/lease_grace.cc oracle/lease_promises.cc oracle/member_changes.cc oracle/pipeline_order.cc
-  oracle/farewell.cc oracle/precedence.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc oracle/zone_spread.cc
+  oracle/farewell.cc oracle/precedence.cc oracle/probation.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc oracle/zone_spread.cc
   store/ephemeral_locks.cc store/ephemeral_model.cc store/ephemeral_oracle.cc store/workloads_ephemeral.cc
   store/cluster_state.cc store/execution.cc store/key_history.cc store/key_writes.cc store/listing_checks.cc store/lock_state.cc store/refusals.cc
   store/oracle.cc store/read_checks.cc store/replay.cc store/serial_order.cc store/stored_state.cc store/write_checks.cc

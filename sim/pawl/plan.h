@@ -101,6 +101,7 @@ struct ServiceLevels {
   Duration bystander_response{};
   /// After the warm-up no node campaigns or steps down.
   bool keeps_leaders = false;
+  bool spares_failing_nodes = false;
   std::uint64_t entries_per_100 = 0;
   std::uint64_t messages_per_100 = 0;
   std::uint64_t peer_bytes_per_100 = 0;

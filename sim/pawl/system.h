@@ -20,6 +20,7 @@
 #include "sim/pawl/oracle/disk_growth.h"
 #include "sim/pawl/oracle/oracles.h"
 #include "sim/pawl/oracle/precedence.h"
+#include "sim/pawl/oracle/probation.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/oracle/zone_spread.h"
 #include "sim/pawl/phases.h"
@@ -78,6 +79,7 @@ class PawlOracles {
   std::optional<BetweenGroups> between_;
   /// None: nobody says who is to lead.
   std::optional<Precedence> precedence_;
+  std::optional<Probation> probation_;
   std::optional<ZoneSpread> zone_spread_;
   std::shared_ptr<StoreOracle> store_;
   std::shared_ptr<ReplyOrder> reply_order_;

@@ -50,6 +50,7 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
   if (Cost::is_limited_by(plan)) cost_ = std::make_shared<Cost>(plan, findings);
   if (plan.disk_quota_bytes != 0) disk_growth_.emplace(plan.hosts, plan.disk_quota_bytes, findings);
   if (plan.sets_priorities) precedence_.emplace(plan.hosts, plan.options, findings);
+  if (plan.service.spares_failing_nodes) probation_.emplace(plan.hosts, plan.options, findings);
   if (!plan.zones.empty()) zone_spread_.emplace(plan, findings);
 }
 
@@ -171,6 +172,7 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
                        .slow_until = step.node.slow_until()};
   between_->vigil.stepped(all);
   between_->repose.stepped(all);
+  if (probation_) probation_->stepped(all);
   if (!step.node.groups().front().is_new) return;
   std::vector<const raft::Configuration*> committed;
   committed.reserve(groups_.size());

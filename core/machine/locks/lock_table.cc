@@ -235,6 +235,14 @@ void LockTable::end_due(ClusterTime now, std::uint64_t count_max, const IsFrozen
   }
 }
 
+std::uint64_t LockTable::count_due(End& last, ClusterTime now, std::uint64_t count_max) const {
+  std::uint64_t count = 0;
+  auto next = ends_.upper_bound(last);
+  for (; count < count_max && next != ends_.end() && next->first <= now; ++next) ++count;
+  if (count > 0) last = *std::prev(next);
+  return count;
+}
+
 std::optional<ClusterTime> LockTable::next_end(ClusterTime now, const IsFrozen& is_frozen) const {
   const auto* first = first_end(now, is_frozen);
   if (first == nullptr || first->first == kNoEnd) return std::nullopt;

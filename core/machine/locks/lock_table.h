@@ -28,8 +28,14 @@ constexpr ClusterTime end_of_holding(ClusterTime now, Duration lease) {
 /// the first holder, or calls itself otherwise, or that there is none.
 using LockNews = LockRowKey;
 
+/// Every entry ends at least this many claims that are over, and more if it has requests.
+inline constexpr std::uint64_t kClaimsEndedPerEntry = 16;
+
 class LockTable {
  public:
+  /// A claim's place in the order in which claims end.
+  using End = std::pair<ClusterTime, LockRowKey>;
+
   /// Adds a claim that came back from the disk: its row need not leave again. There is none with that token.
   void restore(Lock claim);
 
@@ -65,6 +71,8 @@ class LockTable {
   /// Ends the claims that are over by `now`, the oldest first, and what was taken under them, until that
   /// makes `count_max` or more.
   void end_due(ClusterTime now, std::uint64_t count_max, const IsFrozen& is_frozen = nullptr);
+  /// Counts the claims after `last` that are over by `now`, up to `count_max`, and moves `last` past them.
+  std::uint64_t count_due(End& last, ClusterTime now, std::uint64_t count_max) const;
   /// When the next claim is over; none: there is none.
   /// A time after `now` may be that of a frozen lock.
   std::optional<ClusterTime> next_end(ClusterTime now = kNoEnd, const IsFrozen& is_frozen = nullptr) const;
@@ -94,7 +102,7 @@ class LockTable {
   /// The first claims on a lock are its holders: this goes from one to the next.
   struct Holders;
   static std::uint64_t text_bytes(const Lock& claim);
-  const std::pair<ClusterTime, LockRowKey>* first_end(ClusterTime now, const IsFrozen& is_frozen) const;
+  const End* first_end(ClusterTime now, const IsFrozen& is_frozen) const;
   Claims::iterator add(Lock claim);
   Claims::iterator erase(Claims::iterator place);
   void end_alone(const LockRowKey& key, ClusterTime now);
@@ -104,7 +112,7 @@ class LockTable {
   void set_end(Claims::iterator place, ClusterTime ends);
 
   Claims claims_;
-  std::set<std::pair<ClusterTime, LockRowKey>> ends_;
+  std::set<End> ends_;
   /// Who ends with whom, by their sessions.
   std::map<LockRowKey, std::set<LockRowKey>> under_;
   std::set<LockRowKey> changed_;

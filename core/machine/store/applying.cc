@@ -104,7 +104,7 @@ bool StateMachine::holds(const Condition& condition) const {
 }
 
 void StateMachine::end_leases(const ApplyContext& context, std::uint64_t request_count) {
-  locks_.end_due(context.now, 16 + 2 * request_count, held_locks(*ledger_));
+  locks_.end_due(context.now, kClaimsEndedPerEntry + 2 * request_count, held_locks(*ledger_));
   clean_up(context);
 }
 

@@ -13,6 +13,7 @@ std::optional<DiskNews> DiskWatch::persisted(Instant now, PersistSeq seq) {
   if (under_way_.empty() || under_way_.front().seq > seq) return std::nullopt;
   const Duration after = now - stands_since();
   progressed_at_ = now;
+  if (after >= limits_.hangs) slow_write_ = {.ended = now, .took = after};
   while (!under_way_.empty() && under_way_.front().seq <= seq) {
     unwritten_bytes_ -= under_way_.front().bytes;
     under_way_.pop_front();

@@ -45,6 +45,12 @@ struct DiskNews {
   std::uint64_t room_bytes = 0;
 };
 
+/// A write for which the disk made no progress for at least DiskLimits::hangs.
+struct SlowWrite {
+  Instant ended{};
+  Duration took{};
+};
+
 class DiskWatch {
  public:
   explicit DiskWatch(const DiskLimits& limits) : limits_(limits) {}
@@ -64,6 +70,7 @@ class DiskWatch {
   bool has_room_for_reads() const { return room_bytes_ >= limits_.room_least_bytes / 8; }
   bool is_behind() const { return unwritten_bytes_ >= limits_.unwritten_bytes_max; }
   bool hangs() const { return hangs_; }
+  SlowWrite last_slow_write() const { return slow_write_; }
   /// Whether another node had better lead.
   bool is_unfit(Instant now) const;
   /// When look() or is_unfit() has something new to say; never a moment that is over.
@@ -85,6 +92,7 @@ class DiskWatch {
   Instant progressed_at_;
   std::uint64_t unwritten_bytes_ = 0;
   bool hangs_ = false;
+  SlowWrite slow_write_;
   Room room_ = Room::Enough;
   std::uint64_t room_bytes_ = UINT64_MAX;
 };

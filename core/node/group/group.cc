@@ -202,6 +202,7 @@ void Group::excuse_slow_work(const Shared& shared, StepContext& ctx) {
   }
   if (state_.is_applying() && now - applying_since_ > options_.raft.heartbeat_interval)
     time_.note_stall({applying_since_, now}, ctx);
+  if (const auto since = time_.log_stalled_since(ctx)) time_.note_stall({*since, now}, ctx);
   if (shared.peers == nullptr || now > shared.peers->last_busy_at() + options_.raft.election_timeout * 2)
     return;
   for (const NodeId member : raft_.members().members())
@@ -225,6 +226,7 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
   }
   local_reads_.learn_commit(ctx);
   time_.sync_with_log(ctx);
+  time_.note_progress(ctx);
   if (!ctx.guests.empty()) readmit_guests(ctx);
 
   pending_.fail_if_leadership_lost(ctx);
@@ -266,7 +268,10 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
 
   read_indexes_.respond(output.reads, ctx);
   loader_.resume(output.committed, ctx);
-  if (!output.committed.empty()) apply(output.committed, allowance, ctx);
+  if (!output.committed.empty()) {
+    apply(output.committed, allowance, ctx);
+    time_.note_progress(ctx);
+  }
   loader_.filter_reads(output.reads, ctx);
   queries_.continue_blocked(leases_, ctx);
   // Runs before this step's reads, which already see the changes.
@@ -414,6 +419,7 @@ Status Group::status() const {
       .is_hollow = raft_.is_hollow(),
       .rests = quiescence_.is_quiescent(),
       .disk_hangs = disk().hangs(),
+      .slow_write = disk().last_slow_write(),
       .disk_is_full = disk().is_full(),
       .disk_is_behind = disk().is_behind(),
       .store = state_.machine().store_usage(),

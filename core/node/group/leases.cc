@@ -21,6 +21,8 @@ namespace pawl::node {
 namespace {
 
 const tunable::Limit kExpiriesPerEntry({"limit.lease-expiries-per-entry", 16, 1, 2});
+/// These entries do not wait for each other's commits, so a slow disk delays all expiries only once.
+const tunable::Limit kExpiryEntriesPerStep({"limit.lease-expiry-entries-per-step", 64, 2, 3});
 
 /// An expiry that an earlier leader logged can still be waiting for a transaction.
 bool may_end_unbooked(const LeaseBook& book, const machine::Lock& claim, const StepContext& ctx) {
@@ -44,9 +46,40 @@ void Leases::refresh(const StepContext& ctx) {
 }
 
 void Leases::expire(const DiskWatch& disk, StepContext& ctx) {
-  const Instant now = ctx.now.monotonic;
   // During a transfer, expiry is left to the next leader.
-  if (next_expiry(disk, ctx) > now || ctx.raft.status().is_handing_over) return;
+  if (!can_propose(disk, ctx) || ctx.raft.status().is_handing_over) return;
+  const std::uint64_t for_backlog = take_backlog(ctx);
+  std::uint64_t count = 0;
+  while (count < kExpiryEntriesPerStep.value() &&
+         (count < for_backlog || next_expiry(disk, ctx) <= ctx.now.monotonic) &&
+         propose_expiries(count < for_backlog, ctx))
+    ++count;
+  kExpiryEntriesPerStep.note_use(count);
+}
+
+std::uint64_t Leases::take_backlog(const StepContext& ctx) {
+  if (backlog_.term != ctx.raft.term() || backlog_.index <= ctx.state.index()) backlog_ = {};
+  backlog_.has_more = false;
+  const ClusterTime now = ctx.time.read(ctx.now.monotonic);
+  const machine::StateMachine& machine = ctx.state.machine();
+  // Leases that a transaction holds do not count for next_expiry().
+  if (machine.locks().count() <= machine::kClaimsEndedPerEntry ||
+      machine.next_expiry().value_or(machine::kNoEnd) > now)
+    return 0;
+  const std::uint64_t count_max = machine::kClaimsEndedPerEntry * kExpiryEntriesPerStep.value();
+  machine::LockTable::End last = backlog_.last;
+  const std::uint64_t count = machine.locks().count_due(last, now, count_max);
+  if (count <= machine::kClaimsEndedPerEntry) return 0;
+  PAWL_SOMETIMES("node.many-leases-end-together");
+  const std::uint64_t entries = (count - 1) / machine::kClaimsEndedPerEntry + 1;
+  backlog_ = {.term = ctx.raft.term(),
+              .index = ctx.raft.last_index().plus(entries),
+              .last = std::move(last),
+              .has_more = count == count_max};
+  return entries;
+}
+
+bool Leases::propose_expiries(bool has_backlog, StepContext& ctx) {
   Command ending = ctx.time.begin_command(ctx);
   const std::vector<machine::LockRelease> over =
       book_.take_over(ending.now, ctx.state.machine().locks(),
@@ -56,7 +89,7 @@ void Leases::expire(const DiskWatch& disk, StepContext& ctx) {
   const bool is_over_in_log = next && *next <= ending.now;
   const std::optional<ClusterTime> checkpoint = next_checkpoint(ctx);
   const bool is_checkpoint_due = checkpoint && *checkpoint <= ending.now;
-  if (over.empty() && !is_over_in_log && !is_checkpoint_due) return;
+  if (over.empty() && !is_over_in_log && !is_checkpoint_due && !has_backlog) return false;
   PAWL_SOMETIMES("node.lease-ends-though-nobody-asks", is_over_in_log);
   PAWL_FAULT_POINT("node.lease-ends-before-the-log-would-end-it", !over.empty());
   std::uint64_t bytes = kEntryBytesLeast;
@@ -64,18 +97,25 @@ void Leases::expire(const DiskWatch& disk, StepContext& ctx) {
     ending.requests.push_back({.key = {}, .operation = claim});
     bytes += machine::size_bytes(ending.requests.others().back());
   }
-  const auto index = ctx.raft.propose(now, std::make_shared<const Command>(std::move(ending)),
+  const auto index = ctx.raft.propose(ctx.now.monotonic, std::make_shared<const Command>(std::move(ending)),
                                       static_cast<std::uint32_t>(bytes));
   PAWL_CHECK(index.has_value());
   book_.end(over, *index);
+  return true;
+}
+
+bool Leases::can_propose(const DiskWatch& disk, const StepContext& ctx) const {
+  if (!ctx.raft.is_leader() || (!ctx.state.machine().has_timers() && book_.count() == 0)) return false;
+  // Renewals wait for slow work, so no lease ends before that does.
+  if (ctx.state.is_applying() || ctx.time.log_stalled_since(ctx)) return false;
+  // A full disk or an exhausted log index allows no further entries.
+  return !disk.is_full() && ctx.raft.last_index().value + kExpiryEntriesPerStep.value() <= kRequestIndexMax;
 }
 
 Instant Leases::next_expiry(const DiskWatch& disk, const StepContext& ctx) const {
   const Instant now = ctx.now.monotonic;
-  if (ctx.state.is_applying() || (!ctx.state.machine().has_timers() && book_.count() == 0)) return kNever;
-  // A full disk or an exhausted log index allows no further entries.
-  if (!ctx.raft.is_leader() || disk.is_full() || ctx.raft.last_index().value >= kRequestIndexMax)
-    return kNever;
+  if (!can_propose(disk, ctx)) return kNever;
+  if (backlog_.has_more && backlog_.term == ctx.raft.term()) return now;
   std::optional<ClusterTime> next = next_end_in_log(ctx);
   if (book_.term() == ctx.raft.term())
     if (const auto look = book_.next_look(); look && (!next || *look < *next)) next = look;
@@ -155,10 +195,9 @@ std::optional<ClusterTime> Leases::next_checkpoint(const StepContext& ctx) {
   // The outage ends with the next entry, so that entry must not wait for a request.
   if (ctx.time.outage(ctx) > Duration{} && ctx.state.machine().locks().next_end()) return ClusterTime{};
   const Duration interval = ctx.options.lease_checkpoint_interval;
-  if (interval == Duration{} || !ctx.state.machine().next_expiry() ||
-      ctx.raft.last_index() > ctx.state.index())
+  if (interval == Duration{} || !ctx.state.machine().next_expiry() || ctx.time.awaits_newest_stamp(ctx))
     return {};
-  return ctx.state.time() + interval;
+  return newest_stamp(ctx).time + interval;
 }
 
 }  // namespace pawl::node

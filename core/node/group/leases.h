@@ -15,7 +15,7 @@ class Leases {
  public:
   /// Catches up with the term and the applied index. Call in every step, before admission.
   void refresh(const StepContext& ctx);
-  /// Proposes an entry if a lease has expired or the cluster time is due to be logged.
+  /// Proposes entries if leases have expired or the cluster time is due to be logged.
   void expire(const DiskWatch& disk, StepContext& ctx);
   /// When expire() next has work; may be in the past, or kNever.
   Instant next_expiry(const DiskWatch& disk, const StepContext& ctx) const;
@@ -34,13 +34,26 @@ class Leases {
   std::uint64_t count() const { return book_.count(); }
 
  private:
+  bool can_propose(const DiskWatch& disk, const StepContext& ctx) const;
+  /// How many entries it takes to end the leases that are over in the log and that no entry in flight will
+  /// end, if that is more than one. The caller must propose them.
+  std::uint64_t take_backlog(const StepContext& ctx);
+  /// Returns false if there is no reason for an entry.
+  bool propose_expiries(bool has_backlog, StepContext& ctx);
   /// The earliest logged expiry, unless an in-flight entry already covers it.
   static std::optional<ClusterTime> next_end_in_log(const StepContext& ctx);
-  /// When to log the time although no lease ends: at once after an outage, and otherwise not while entries
-  /// are in flight, which log it.
+  /// When to log the time although no lease ends: at once after an outage, and otherwise not while the
+  /// log waits for the last such entry.
   static std::optional<ClusterTime> next_checkpoint(const StepContext& ctx);
 
   LeaseBook book_;
+  /// The entries up to `index` end the leases up to `last`. `has_more`: others after it are over too.
+  struct Backlog {
+    Term term{};
+    LogIndex index{};
+    machine::LockTable::End last{};
+    bool has_more = false;
+  } backlog_;
 };
 
 }  // namespace pawl::node

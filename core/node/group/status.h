@@ -7,6 +7,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/machine/store/boxes.h"
+#include "core/node/group/disk_watch.h"
 #include "core/raft/raft.h"
 
 namespace pawl::node {
@@ -43,6 +44,7 @@ struct Status {
   bool rests = false;
   /// The own disk makes no progress.
   bool disk_hangs = false;
+  SlowWrite slow_write{};
   /// It has too little room, and a leader takes no changes; nor if too much waits for it.
   bool disk_is_full = false;
   bool disk_is_behind = false;

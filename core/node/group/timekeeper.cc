@@ -19,6 +19,16 @@ std::int64_t newest_hybrid_time(const raft::Raft& raft) {
   return 0;
 }
 
+/// A leader that logs no time for longer has had an outage.
+Duration longest_silence(const Options& options) {
+  const Duration interval = options.lease_checkpoint_interval;
+  return interval == Duration{} ? Duration{INT64_MAX} : interval + options.raft.election_timeout;
+}
+
+bool has_entries_in_flight(const StepContext& ctx) {
+  return ctx.raft.is_leader() && ctx.raft.last_index() > ctx.state.index();
+}
+
 }  // namespace
 
 Command Timekeeper::begin_command(const StepContext& ctx) const {
@@ -46,8 +56,7 @@ Duration Timekeeper::outage(const StepContext& ctx) const {
   const Duration gap = std::max(read(ctx.now.monotonic) - newest.time, Duration{});
   if (newest.entry.term != ctx.raft.term()) return gap;
   // The process was paused, or a full or hung disk kept it from logging the time.
-  const Duration interval = ctx.options.lease_checkpoint_interval;
-  const bool was_silent = interval != Duration{} && gap > interval + ctx.options.raft.election_timeout;
+  const bool was_silent = gap > longest_silence(ctx.options);
   const Duration stall = newest.time < stalled_until_ ? stalled_until_ - stalled_from_ : Duration{};
   // An entry long after the stall must not revive the leases that have ended since.
   const Duration since_stall = read(ctx.now.monotonic) - stalled_until_;
@@ -61,8 +70,7 @@ bool Timekeeper::is_outage_slow_work(const StepContext& ctx) const {
   if (newest.entry.term != ctx.raft.term()) return false;
   const Duration stall = std::max(stalled_until_ - std::max(stalled_from_, newest.time), Duration{});
   const Duration silence = read(ctx.now.monotonic) - newest.time - stall;
-  const Duration interval = ctx.options.lease_checkpoint_interval;
-  return interval == Duration{} || silence <= interval + ctx.options.raft.election_timeout;
+  return silence <= longest_silence(ctx.options);
 }
 
 void Timekeeper::note_stall(const Stall& stall, const StepContext& ctx) {
@@ -72,6 +80,23 @@ void Timekeeper::note_stall(const Stall& stall, const StepContext& ctx) {
   // The entries so far have ended the leases that were over.
   if (from > stalled_until_) stalled_from_ = std::max(from, newest_stamp(ctx).time);
   stalled_until_ = std::max(stalled_until_, now - (ctx.now.monotonic - stall.until));
+}
+
+void Timekeeper::note_progress(const StepContext& ctx) {
+  const std::pair progress(ctx.raft.term(), ctx.state.index());
+  if (std::exchange(progress_, progress) != progress || !has_entries_in_flight(ctx))
+    progress_at_ = ctx.now.monotonic;
+}
+
+std::optional<Instant> Timekeeper::log_stalled_since(const StepContext& ctx) const {
+  const bool is_stalled = ctx.now.monotonic - progress_at_ > longest_silence(ctx.options) &&
+                          has_entries_in_flight(ctx) &&
+                          progress_ == std::pair(ctx.raft.term(), ctx.state.index());
+  return is_stalled ? std::optional(progress_at_) : std::nullopt;
+}
+
+bool Timekeeper::awaits_newest_stamp(const StepContext& ctx) const {
+  return has_entries_in_flight(ctx) && read(progress_at_) <= newest_stamp(ctx).time;
 }
 
 void Timekeeper::sync_with_log(const StepContext& ctx) {

@@ -1,7 +1,9 @@
 #pragma once
 // Tracks cluster time and calendar time, and puts timestamps on new entries.
 
+#include <optional>
 #include <string_view>
+#include <utility>
 
 #include "core/node/group/calendar.h"
 #include "core/node/group/cluster_clock.h"
@@ -25,8 +27,16 @@ class Timekeeper {
   Duration outage(const StepContext& ctx) const;
   /// While there is an outage: whether there would be none without slow work.
   bool is_outage_slow_work(const StepContext& ctx) const;
-  /// The group answered no renewal in that time: its node was in one step, or it was applying one entry.
+  /// The group answered no renewal in that time: its node was in one step, it was applying one entry, or its
+  /// log was stalled.
   void note_stall(const Stall& stall, const StepContext& ctx);
+  /// Call before a step proposes entries, and after it has applied some.
+  void note_progress(const StepContext& ctx);
+  /// On a leader: since when it has had entries in flight and applied none, if that is long enough for an
+  /// outage.
+  std::optional<Instant> log_stalled_since(const StepContext& ctx) const;
+  /// Whether the entry with the newest timestamp is in flight, and none was applied since it was made.
+  bool awaits_newest_stamp(const StepContext& ctx) const;
   /// Call whenever the log may have a newer timestamp.
   void sync_with_log(const StepContext& ctx);
 
@@ -42,6 +52,9 @@ class Timekeeper {
   Instant report_at_;
   ClusterTime stalled_from_;
   ClusterTime stalled_until_;
+  /// When the log last had nothing in flight or applied an entry, and the term and applied index then.
+  Instant progress_at_;
+  std::pair<Term, LogIndex> progress_;
 };
 
 /// The newest timestamp in the log, applied or not.

@@ -30,8 +30,9 @@ Duration apply_backlog(const raft::Raft& raft, LogIndex applied) {
 
 }  // namespace
 
-LeaseBound::LeaseBound(const node::Options& options, LogIndex begin, Findings& findings)
+LeaseBound::LeaseBound(const node::Options& options, LogIndex begin, bool has_no_faults, Findings& findings)
     : findings_(&findings),
+      has_no_faults_(has_no_faults),
       silence_max_(options.lease_checkpoint_interval == Duration{}
                        ? Duration{INT64_MAX}
                        : options.lease_checkpoint_interval + options.raft.election_timeout),
@@ -45,7 +46,17 @@ void LeaseBound::stepped(const NodeStep& step) {
   Leadership& leadership = leaderships_[raft.term];
   const LogIndex before = std::exchange(leadership.last, raft.last);
   leadership.was_hindered = leadership.was_hindered || raft.is_handing_over || step.status.disk_is_full;
-  if (step.slow_time == Duration{} && !step.status.is_applying) return;
+  const Duration waited = leadership.log_wait.stepped(step);
+  leadership.longest_wait = std::max(leadership.longest_wait, waited);
+  if (waited > silence_max_) {
+    leadership.stalled = {step.now - waited, step.now};
+    leadership.slow_step = std::max(leadership.slow_step, waited);
+  }
+  const Duration stalled = leadership.stalled.until - leadership.stalled.from;
+  if (stalled > Duration{} && step.now - leadership.stalled.until <= heartbeat_)
+    for (LogIndex index = before.next(); index <= raft.last; index = index.next())
+      wait_before_[{raft.term, index}] = stalled;
+  if (step.slow_time == Duration{} && !step.status.is_applying && stalled == Duration{}) return;
   const bool has_queue = !step.machine.machine().ledger().queue().empty();
   leadership.write_time =
       std::max(leadership.write_time, apply_backlog(step.machine.raft(), step.status.applied) +
@@ -70,13 +81,19 @@ void LeaseBound::read_log(const LogBook& logs, LogIndex last) {
 
 void LeaseBound::begin_entry(Term term, const Command& command) {
   const Duration gap = command.now - std::exchange(now_, command.now);
-  const bool is_real_outage = std::exchange(term_, term) != term || gap > silence_max_;
+  const auto wait = wait_before_.extract({term, index_});
+  const Duration silence = wait.empty() ? gap : gap - wait.mapped();
+  const bool is_real_outage = std::exchange(term_, term) != term || silence > silence_max_;
+  if (has_no_faults_)
+    for (auto& [claim, holder] : holders_)
+      if (holder.due <= now_ && !holder.ended_before) holder.ended_before = claims_ended_;
   bool ends_leases = false;
   for (const machine::Request& request : command.requests.others()) {
     const auto* release = std::get_if<machine::LockRelease>(&request.operation);
     if (release == nullptr || !release->is_over) continue;
     ends_leases = true;
-    holders_.erase({release->name, release->token});
+    const auto ended = holders_.extract({release->name, release->token});
+    if (!ended.empty() && !is_real_outage) check_handover(ended.key(), ended.mapped());
   }
   if (!ends_leases && !is_real_outage && command.outage == Duration{}) return;
   Leadership& leadership = leaderships_[term];
@@ -109,6 +126,29 @@ void LeaseBound::check_overdue(const Claim& claim, const Holder& holder, const L
       "too late");
 }
 
+/// The leader needs a step for each portion of the other leases that end meanwhile, but no commit.
+void LeaseBound::check_handover(const Claim& claim, const Holder& holder) const {
+  const auto found = leaderships_.find(term_);
+  if (!holder.ended_before || silence_max_ == Duration{INT64_MAX} || found == leaderships_.end()) return;
+  const Leadership& leadership = found->second;
+  const Duration slow_step = leadership.slow_step + leadership.write_time;
+  const Duration postponed =
+      leadership.slow_step > Duration{} ? plus_a_sixteenth(holder.lease) * 3 : Duration{};
+  const std::int64_t others = claims_ended_ - *holder.ended_before;
+  const std::int64_t steps = holder.turns_waited + others / 16;
+  const Duration limit = postponed + (slow_step + leadership.longest_wait) * 4 +
+                         (slow_step + milliseconds(5)) * steps + heartbeat_;
+  PAWL_SOMETIMES("oracle.handover-waits-behind-other-leases", others > 100);
+  if (leadership.was_hindered || now_ - holder.due <= limit) return;
+  findings_->violated(
+      oracle::kLeaseBound,
+      fmt::format("lock {} (token {}) passed on {} ms after its lease was over; behind {} other "
+                  "leases and with writes of up to {} ms, the limit is {} ms",
+                  claim.first, claim.second, (now_ - holder.due).ns / 1'000'000, others,
+                  leadership.longest_wait.ns / 1'000'000, limit.ns / 1'000'000),
+      "late handover");
+}
+
 void LeaseBound::committed(const LogBook& logs, const CommittedEntry& entry, const LeasePromises& promises) {
   read_log(logs, entry.index);
   const auto slow_step = slow_step_before_.find({logs.committed_term(entry.index), entry.index});
@@ -119,7 +159,8 @@ void LeaseBound::committed(const LogBook& logs, const CommittedEntry& entry, con
       if (change.lease != Duration{}) holders_[claim] = {.lease = change.lease, .due = ends, .ends = ends};
       continue;
     }
-    holders_.erase(claim);
+    ++claims_ended_;
+    if (const auto ended = holders_.extract(claim); !ended.empty()) check_handover(claim, ended.mapped());
     if (slow_step != slow_step_before_.end() && promises.has_expired_after(claim, slow_step->second))
       findings_->violated(
           oracle::kLeaseBound,
@@ -137,6 +178,7 @@ void LeaseBound::committed(const LogBook& logs, const CommittedEntry& entry, con
     holder.lease = std::max(holder.lease, locked->lock.lease);
     holder.due = std::max(holder.due, locked->lock.ends);
     holder.ends = std::max(holder.ends, holder.due);
+    if (holder.due > now_) holder.ended_before.reset();
   }
 }
 

@@ -25,7 +25,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       attention_(nodes, options.raft.election_timeout, findings),
       leases_(assumptions.drift_ppm_max, findings),
       grace_(options, beginning.index, findings),
-      lease_bound_(options, beginning.index, findings),
+      lease_bound_(options, beginning.index, assumptions.keeps_leaders_from != kSimNever, findings),
       member_changes_(nodes, group, options.raft.election_timeout, findings),
       seen_(nodes + 1),
       begin_(beginning.index),

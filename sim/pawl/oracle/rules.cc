@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 40> kRules{{
+  static constexpr std::array<OracleRule, 41> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -41,7 +41,8 @@ std::span<const OracleRule> rules_of_pawl() {
       {kLeaseBound,
        "A holder has time to renew after a slow step. A lease that nobody renews ends at most three leases "
        "and "
-       "four slow steps late, however busy the leader is."},
+       "four slow steps late, however busy the leader is and however slow the disks. Many leases that end "
+       "together cost no more commits than one."},
       {kGuidance, "A node that knows the leader names it, and forwards requests to it when asked to."},
       {kBounds, "A node's stored and in-flight data stay within the configured limits."},
       {kService,
@@ -67,6 +68,8 @@ std::span<const OracleRule> rules_of_pawl() {
       {kSteward,
        "Every group ends up on the right number of group 0's members, and group 0 removes a voter last. "
        "Replicas and leaders are spread evenly."},
+      {kProbation,
+       "A node that keeps failing must stay well for twice as long each time before it is handed a group."},
       {kPrecedence,
        "In an idle cluster, each group ends up led by one of its voters with the highest priority."},
       {kZones,

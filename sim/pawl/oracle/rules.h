@@ -35,6 +35,7 @@ inline constexpr std::string_view kWatches = "watches-are-served";
 inline constexpr std::string_view kRouting = "answered-by-its-group";
 inline constexpr std::string_view kRest = "groups-rest-and-wake";
 inline constexpr std::string_view kSteward = "groups-follow-the-first";
+inline constexpr std::string_view kProbation = "failing-nodes-wait-to-lead";
 inline constexpr std::string_view kPrecedence = "highest-priority-leads";
 inline constexpr std::string_view kZones = "zones-can-be-lost";
 inline constexpr std::string_view kSafeUpgrade = "safe-upgrade";

@@ -140,6 +140,8 @@ void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& 
   knobs.draw_limit("follow_requests", cluster.has_follow_requests(), cluster.follow_requests(),
                    options.follow_requests);
   knobs.draw_time("follow_for", cluster.has_follow_ms(), cluster.follow_ms(), options.follow_for);
+  // The usual probation of a failing node is longer than a run.
+  options.probation_doublings_max = 2;
   options.recent_history_bytes_max =
       std::min(options.recent_history_bytes_max, 4 * options.retention.history_bytes);
   if (!cluster.pooled_limits()) return;
@@ -207,6 +209,7 @@ ServiceLevels service_of(const proto::Expect& expect) {
           .store_response = milliseconds(expect.store_response_ms()),
           .bystander_response = milliseconds(expect.bystander_response_ms()),
           .keeps_leaders = expect.keeps_leaders(),
+          .spares_failing_nodes = expect.spares_failing_nodes(),
           .entries_per_100 = expect.entries_per_100_max(),
           .messages_per_100 = expect.messages_per_100_max(),
           .peer_bytes_per_100 = expect.peer_bytes_per_100_max()};
