@@ -30,7 +30,7 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   options.ephemeral_bytes_max = numbers.ephemeral_mb * kMegabyte;
   options.retention = {.time = seconds(numbers.remembered_seconds),
                        .timed_max = numbers.remembered_keys,
-                       .free_form_max = numbers.remembered_free_keys,
+                       .free_form_max = numbers.free_keys_per_group(membership.known().groups),
                        .answer_bytes_max = numbers.remembered_answer_bytes,
                        .history_time = seconds(numbers.history_seconds),
                        .history_bytes = numbers.history_mb * kMegabyte};

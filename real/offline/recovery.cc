@@ -29,13 +29,16 @@ namespace pawl::real {
 namespace {
 
 constexpr std::string_view kHowTo =
-    "usage: pawld recover --into NEW-DIR [--members LIST] [--stale] [--skip COUNT] [--epoch N] [--storage S] "
+    "usage: pawld recover --into NEW-DIR [--members LIST] [--stale | --final] [--skip COUNT] [--epoch N] "
+    "[--storage S] "
     "[--longest-lease D] [--groups N] DIR..., where each DIR is a surviving data directory of the old "
     "cluster\n"
     "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [one surviving node alone]\n"
     "  --groups N    the new cluster's number of Raft groups [that of the old cluster]\n"
+    "  --remembered-free-keys N  with --groups: the new nodes' flag of that name [its default]\n"
     "  --stale       the directories are backups or damaged, and may lack writes even if they cover a "
     "majority\n"
+    "  --final       the directories that are copies were made after their nodes had stopped for good\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
     "  --storage S   back end of NEW-DIR: rocksdb or sqlite [that of the most up-to-date DIR]\n"
     "  --longest-lease D  suspend locks for this long, such as 10m, because lost grants may still run [24h]\n"
@@ -135,16 +138,12 @@ std::string loss_advice(const Recovered& recovered) {
 
 /// What only a recovery has to say: whether its sources are complete.
 std::string completeness_advice(const Recovered& recovered) {
-  std::string text =
+  const std::string text =
       recovered.stale.empty()
           ? "No acknowledged write is missing: the data covers a majority of the old cluster's voters. This "
             "holds only if each data directory is as its node last left it; an earlier backup may lack "
             "writes.\n"
           : loss_advice(recovered);
-  if (recovered.has_copies && recovered.stale.size() < recovered.states.size())
-    text +=
-        "WARNING: some of the data directories are copies. If a node ran after its copy was made, sequence "
-        "values will repeat: discard the result and recover again with --stale.\n";
   return text + fmt::format("Recovered {}, then settled {} of open transactions.\n",
                             quantity(recovered.keys, "key"), quantity(recovered.holds.count, "hold"));
 }
@@ -188,6 +187,8 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       recovery.members.insert(members->begin(), members->end());
     } else if (word == "--stale") {
       recovery.is_stale = true;
+    } else if (word == "--final" && !syntax.is_restore) {
+      recovery.are_copies_final = true;
     } else if (word == "--longest-lease") {
       recovery.longest_lease = parse_duration(++i < words.size() ? words[i] : "");
       if (!recovery.longest_lease || *recovery.longest_lease > kLongestLeaseMax)
@@ -196,6 +197,9 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       recovery.groups = parse_count(++i < words.size() ? words[i] : "");
       if (!recovery.groups || *recovery.groups < 1 || *recovery.groups > kGroupsMax)
         return wrong(fmt::format("--groups must be from 1 to {}", kGroupsMax));
+    } else if (word == "--remembered-free-keys") {
+      recovery.remembered_free_keys = parse_count(++i < words.size() ? words[i] : "");
+      if (!recovery.remembered_free_keys) return wrong("--remembered-free-keys requires a whole number");
     } else if (word == "--skip" || word == "--epoch") {
       const auto count = parse_count(++i < words.size() ? words[i] : "");
       if (!count) return wrong(fmt::format("{} requires a whole number", word));
@@ -230,7 +234,25 @@ std::expected<std::string, Failure> change_group_count(Recovered& recovered, con
   progress.enter("moving the data to its new groups");
   if (const auto done = recovery::regroup(recovered, *recovery.groups); !done)
     return std::unexpected(Failure{kExitData, done.error() + "; nothing was created"});
-  return regrouping_report(before, *recovery.groups);
+  std::uint64_t fullest = 0;
+  for (const recovery::GroupState& state : recovered.states) {
+    const auto count = std::ranges::count_if(state.rows, [](const machine::Row& row) {
+      const auto* record = std::get_if<machine::RememberedRequest>(&row);
+      return record != nullptr && !machine::time_of(record->key);
+    });
+    fullest = std::max(fullest, static_cast<std::uint64_t>(count));
+  }
+  const std::uint64_t limit =
+      recovery.remembered_free_keys.value_or(Numbers{}.free_keys_per_group(*recovery.groups));
+  if (fullest >= limit)
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format(
+            "one of the new groups would hold {} idempotency records with free-form keys, and its limit "
+            "is {}, so writes would fail with KEYS_FULL; give a higher --remembered-free-keys to this "
+            "command and to the nodes, or choose another group count; nothing was created",
+            fullest, limit)});
+  return regrouping_report(before, *recovery.groups, fullest);
 }
 
 std::expected<Recovered, Failure> check_rebuilt(recovery::Result<Recovered> rebuilt,
@@ -254,6 +276,13 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
       check_rebuilt(recovery::recover(take_survivors(sources->sound, values), options, values), values);
   if (!rebuilt) return std::unexpected(rebuilt.error());
   Recovered& recovered = *rebuilt;
+  if (recovered.has_copies && recovered.stale.size() < recovered.states.size() && !recovery.are_copies_final)
+    return std::unexpected(Failure{
+        kExitData,
+        "some of the data directories are copies, and numbers would repeat if a node ran after its copy was "
+        "made. Pass --final if you copied them after their nodes had stopped for good, or --stale if they "
+        "are "
+        "backups or snapshots; nothing was created"});
   const Source& best = sources->sound[recovered.best_survivor];
   for (const auto& [id, members] : recovered.empty_groups)
     sources->left_out += fmt::format(

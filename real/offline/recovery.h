@@ -25,12 +25,16 @@ struct Recovery {
   std::vector<std::string> from;
   /// The directories may lack writes, even if they are those of a majority.
   bool is_stale = false;
+  /// The operator confirms that no node ran after its directory was copied. `is_stale` overrides that.
+  bool are_copies_final = false;
   /// As in core/recovery/lost_writes.h.
   std::optional<std::uint64_t> skip;
   std::optional<std::uint64_t> epoch;
   std::optional<Duration> longest_lease;
   /// The new cluster's group count, if it is to change.
   std::optional<std::uint64_t> groups;
+  /// The new cluster's flag of that name, which a change of the group count is checked against.
+  std::optional<std::uint64_t> remembered_free_keys;
   /// The back end of the new directory.
   std::optional<StorageKind> storage;
   /// The members of the new cluster; empty for a single node.

@@ -72,7 +72,7 @@ std::string start_text(const Recovery& recovery, const Identity& identity) {
 
 }  // namespace
 
-std::string regrouping_report(std::uint64_t before, std::uint64_t after) {
+std::string regrouping_report(std::uint64_t before, std::uint64_t after, std::uint64_t free_form_keys) {
   std::string text = fmt::format(
       "The group count changes from {} to {}. Remove --groups from the nodes' flags, or set it to {}.\n"
       "For programs, this means:\n"
@@ -80,6 +80,11 @@ std::string regrouping_report(std::uint64_t before, std::uint64_t after) {
       "spaces. Named spaces keep their history.\n"
       "- Ephemeral keys and in-memory locks are gone, as after any change of leader.\n",
       before, after, after);
+  if (free_form_keys > 0)
+    text += fmt::format(
+        "- The fullest group holds {} with free-form keys. Keep the nodes' --remembered-free-keys above "
+        "that.\n",
+        quantity(free_form_keys, "idempotency record"));
   if (after == 1) return text + "- Ranges keep their bounds, and can no longer be moved.\n";
   text += "- Ranges keep their bounds, and are spread over the new groups.\n";
   if (before > 1) return text;

@@ -13,6 +13,6 @@ std::string recovery_report(const Recovered& recovered, const Recovery& recovery
                             std::string_view source);
 
 /// What a change of the group count means for programs and for the nodes' flags.
-std::string regrouping_report(std::uint64_t before, std::uint64_t after);
+std::string regrouping_report(std::uint64_t before, std::uint64_t after, std::uint64_t free_form_keys);
 
 }  // namespace pawl::real

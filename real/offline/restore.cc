@@ -22,6 +22,7 @@ constexpr RecoverySyntax kRestoreSyntax{
         "where FILE is from `pawl backup`, or - for standard input\n"
         "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [node 1 alone]\n"
         "  --groups N    the new cluster's number of Raft groups [that of the backup]\n"
+        "  --remembered-free-keys N  with --groups: the new nodes' flag of that name [its default]\n"
         "  --check       load the backup and compare its state hashes, but write nothing\n"
         "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
         "  --storage S   back end of NEW-DIR: rocksdb or sqlite [rocksdb]\n"

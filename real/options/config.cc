@@ -161,6 +161,7 @@ std::expected<Numbers, std::string> read_numbers(const ConfigFile& given, Number
                                          option.min, option.max, value));
     numbers.*option.value = value;
   }
+  numbers.is_remembered_free_keys_given = given.has_remembered_free_keys();
   if (numbers.election_ms < 3 * numbers.heartbeat_ms) {
     return std::unexpected(
         fmt::format("--election-ms: must be at least three times --heartbeat-ms ({}), or one late heartbeat "

@@ -2,6 +2,7 @@
 // The limits and timeouts that an operator can set. One table makes their flags, their help, their fields in
 // the file and the check of their ranges; docs/reference/flags.md is generated from that help.
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string_view>
@@ -54,6 +55,14 @@ struct Numbers {
   std::uint32_t grpc_streams = 1000;
   std::uint32_t grpc_message_mb = 4;
   std::uint32_t grpc_memory_mb = 512;
+  bool is_remembered_free_keys_given = false;
+
+  /// The limit applies to each group, so its default grows as groups get fewer. The factor is what fits into
+  /// the sizing of 4 GiB.
+  std::uint64_t free_keys_per_group(std::uint64_t groups) const {
+    const std::uint64_t usual = remembered_free_keys;
+    return is_remembered_free_keys_given ? usual : std::max(usual, 4 * usual / groups);
+  }
   std::uint32_t rest_connections = 0;
   std::uint32_t etcd_connections = 0;
   std::uint32_t etcd_history_seconds = 0;
@@ -109,7 +118,8 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"remembered-keys", &Numbers::remembered_keys, 1'000'000, 1'000'000'000,
      "maximum number of idempotency records with UUIDv7 keys, about 90 bytes each"},
     {"remembered-free-keys", &Numbers::remembered_free_keys, 1000, 1'000'000'000,
-     "maximum number of idempotency records with non-UUIDv7 keys; these are never evicted early"},
+     "maximum number of idempotency records with non-UUIDv7 keys in each group; these are never evicted "
+     "early; fewer than four groups share four times the default"},
     {"remembered-seconds", &Numbers::remembered_seconds, 120, 31'536'000,
      "retention time of idempotency records"},
     {"remembered-answer-bytes", &Numbers::remembered_answer_bytes, 64, 65'536,

@@ -264,7 +264,9 @@ class Operator:
         for node in nodes:
             node.data, node.flags = cluster.new_directory(), ["--members", cluster.members()]
         command = f"{first.program} {command} --into {first.data} --storage {first.storage}"
-        has_members = b"--members" in (await run(*command.split()[:2], "--help")).output and random.random() < 0.7
+        usage = (await run(*command.split()[:2], "--help")).output
+        command += " --final" if b"--final" in usage else ""
+        has_members = b"--members" in usage and random.random() < 0.7
         members = f"--members {cluster.members()}" if has_members else ""
         command = f"rm -rf {first.data} {first.data}.* && {command} {members} {sources}"
         done = await cluster.shell(first.host, command, files, may_fail=True)

@@ -150,7 +150,8 @@ receive() {
 
 recover() {
   begin_recovery_in_first_pod
-  pawld recover --into $data --members "$(initial_members)" "$@" $old/node-*
+  # The other pods' directories were copied while no node ran.
+  pawld recover --final --into $data --members "$(initial_members)" "$@" $old/node-*
   touch $old/recovered
 }
 

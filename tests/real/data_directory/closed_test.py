@@ -152,15 +152,21 @@ class Closed(support.Test):
         self.assert_waits(cluster)
 
     def test_one_node_refuses_a_copy_but_no_other_move(self):
+        for storage in "rocksdb", "sqlite":
+            with self.subTest(storage):
+                self.check_moves(storage)
+
+    def check_moves(self, storage):
         cluster = self.cluster(1)
         [node] = cluster.nodes
+        set_flag(node, "--storage", storage)
         node.start()
         self.assertEqual(ask(node, "SET a 1"), "OK")
         backup = self.directory() / "pawl.backup"
         self.expect(cluster, 0, "", "backup", backup)
         copy = "cp -a $DATA other && rm -r $DATA && mv other $DATA"
-        restore = f"rm -r $DATA && {support.BIN}/pawld restore --into $DATA {backup}"
-        recover = f"mv $DATA old && {support.BIN}/pawld recover --into $DATA old"
+        restore = f"rm -r $DATA && {support.BIN}/pawld restore --storage {storage} --into $DATA {backup}"
+        recover = f"mv $DATA old && {support.BIN}/pawld recover --final --into $DATA old"
         for command, is_refused in ((copy, True), (copy.replace("-a", "-r"), True), ("chmod -R g+r $DATA", False),
                                     ("mv $DATA other && mv other $DATA", False), (f"{recover} && {copy}", False),
                                     (f"{restore} && {copy}", False), (copy, True)):

@@ -116,6 +116,25 @@ class Quick(Regrouping):
     def test_up_and_down(self):
         self.check_chain(1, (16, 1), (1, 1))
 
+    def test_the_limit_on_free_form_keys_follows_the_count(self):
+        def limit_of(node):
+            [status] = self.json(node, "status")
+            return next(int(it["max"]) for it in status["fills"] if it["name"] == "free_form_keys")
+
+        [node] = self.started(1, "--groups", "16").nodes
+        self.assertEqual(limit_of(node), 1_000_000)
+        for order in range(40):
+            ask(node, f"SEQ.NEXT shop{order}/invoices CREATE KEY order-{order}")
+        self.pawl(node, "backup", self.file)
+        stop(node)
+        into = self.directory() / "new"
+        for command, source in ("recover", node.data), ("restore", self.file):
+            with self.subTest(command):
+                self.assertIn("would hold 40 idempotency records", self.pawld(
+                    command, "--groups", 1, "--remembered-free-keys", 40, "--into", into, source, status=65))
+                self.assertFalse(into.exists())
+        self.assertEqual(limit_of(self.restored(self.file, "--groups", 1)), 4_000_000)
+
     def test_refusals_create_nothing(self):
         cluster = self.started(1)
         [node] = cluster.nodes

@@ -62,7 +62,8 @@ class ReleasedLevels(support.Test):
             with self.subTest(fixture):
                 (old, replies), node = self.unpacked(fixture), add_ports(self.cluster(1))
                 environment = at_time_of_writing(old.folder)
-                report = self.pawld("recover", "--into", node.data, "--members", support.flag(node, "--members"),
+                report = self.pawld("recover", "--final", "--into", node.data,
+                                    "--members", support.flag(node, "--members"),
                                     *(it.data for it in old.nodes), env=environment)
                 self.assertIn("No acknowledged write is missing", report)
                 self.assertIn("feature level: 5", self.pawld("inspect", node.data))
