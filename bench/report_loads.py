@@ -177,7 +177,7 @@ def running_pawl(settings: Settings, count: int = 3, groups: int | None = None) 
     with (running_secured_pawl(settings.programs, count) if settings.secure
           else etcd.running(settings.programs, count, groups=groups)) as servers:
         assert isinstance(servers, etcd.Pawl)
-        campaign.wait_for(lambda: len(set(servers.cluster.group_leaders())) == min(count, groups or count),
+        campaign.wait_for(lambda: len(set(servers.cluster.group_leaders())) == min(count, groups or 1),
                           "the leaders did not spread")
         yield servers
 
@@ -256,7 +256,7 @@ def fill_records(port: int, count: int = steady_state.WRITE_RECORDS_MAX) -> None
 def against_redis(settings: Settings, node_count: int, groups: int | None = None) -> Iterator[Row]:
     with running_pawl(settings, node_count, groups) as pawl, running_redis(node_count) as redis:
         # Clients go to the primary of Redis, and so to the leader of a single group.
-        node = pawl.cluster.leader_of("key", 20) if groups == 1 else pawl.cluster.nodes[0]
+        node = pawl.cluster.leader_of("key", 20) if groups is None else pawl.cluster.nodes[0]
         servers = [(node.resp[1], pids_of(pawl)), redis]
 
         def memory(title: str, idle_seconds: float) -> Row:
@@ -370,7 +370,7 @@ def native_api(settings: Settings) -> Iterator[Row]:
                 yield compare(title, "pawl-unary", workload, *keys)
                 yield compare(f"{title}, batched", "pawl-exchange", workload, *keys)
         if settings.includes("transfers"):
-            for title, count in ("Transfer across groups", key_count), ("Transfer among 10 hot accounts", 10):
+            for title, count in ("Transfer", key_count), ("Transfer among 10 hot accounts", 10):
                 yield compare(title, "pawl-unary", "transfer", "--keys", count, *accounts)
         if settings.includes("watch"):
             yield alternate(settings, f"{watchers:,} watchers of one key, p99", lambda: watch("pawl-unary"),

@@ -2,12 +2,15 @@
 
 #include <utility>
 
+#include "core/node/placement.h"
+
 namespace pawl::identity {
 namespace {
 
-/// It can never be changed, so who begins with replicas gets room to grow.
+/// One group is the fastest as long as every node holds all data anyway.
 std::uint64_t groups_wanted(const CommandLine& line) {
-  return line.groups.value_or(line.members.size() >= 3 ? kUsualGroups : 1);
+  constexpr std::uint64_t kLargeClusterGroups = 16;
+  return line.groups.value_or(line.members.size() > node::kLargeClusterReplicas ? kLargeClusterGroups : 1);
 }
 
 /// Who is alone, or was never a member, is found where it says itself.

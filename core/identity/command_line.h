@@ -12,9 +12,6 @@
 
 namespace pawl::identity {
 
-/// Of a cluster with three founders or more, unless something is said. Others have one.
-inline constexpr std::uint64_t kUsualGroups = 16;
-
 struct CommandLine {
   NodeId id;
   /// Where it listens for the others.

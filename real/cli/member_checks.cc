@@ -7,7 +7,7 @@
 namespace pawl::real::cli {
 
 std::string growth_warning(const v1::StatusReply& leader, MemberAction action) {
-  if (action != MemberAction::Add || leader.group_count() != 1 || leader.members_size() != 1) return {};
+  if (action != MemberAction::Add || leader.group_count() != 1 || leader.members_size() != 5) return {};
   return "pawl: warning: this cluster has one Raft group: one node will lead all writes, and every node "
          "will hold all data. To get more, stop the cluster and use `pawld recover --groups`\n";
 }

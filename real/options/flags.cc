@@ -104,7 +104,7 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   app.add_option_function<std::uint64_t>(
       "--groups", [&to](std::uint64_t it) { to.set_groups(it); },
       "number of Raft groups in a new cluster; must match on all initial members, and only `pawld recover` "
-      "or `pawld restore` changes it later [16 for three or more initial members, otherwise 1]");
+      "or `pawld restore` changes it later [1, or 16 for more than five initial members]");
   text("zone",
        "the failure zone of this node, such as a rack or an availability zone; replicas are placed so that "
        "losing one zone leaves each group a majority [none]");

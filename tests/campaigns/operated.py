@@ -1,4 +1,4 @@
-"""A cluster of real nodes with default flags, driven by the commands that the manual gives an operator."""
+"""A cluster of real nodes with default flags and 16 groups, driven by the commands that the manual gives an operator."""
 
 import binascii
 import http.client
@@ -27,6 +27,7 @@ class Operated(nodes.Cluster):
         self.http_ports = nodes.free_ports(count)
         for node, port in zip(self.nodes, self.http_ports):
             node.command += ["--http", f"{nodes.LOOPBACK}:{port}", *flags]
+        self.shard()
 
     def __enter__(self):
         return self

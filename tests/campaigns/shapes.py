@@ -88,8 +88,7 @@ class Run:
 
     def start_and_fill(self, members):
         for node in members:
-            if not self.row.has_default_flags:
-                set_flag(node, "--groups", self.row.groups)
+            set_flag(node, "--groups", self.row.groups)
             node.start()
         self.healthy()
         # The default history and cache are so large that exceeding both would take too long for the first tier.

@@ -70,7 +70,7 @@ def check_levels(samples):
 class Soak:
     def __init__(self, options, directory, cleanup):
         self.options, self.samples = options, []
-        self.cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 4,
+        self.cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 4, groups=16,
                                      host_of=network.address_of)
         cleanup.callback(self.cluster.kill)
         for node in self.cluster.nodes:

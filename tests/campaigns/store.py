@@ -190,7 +190,7 @@ def parse_options():
 
 def run_in(directory, options):
     hosts = {"host_of": network.address_of} if store_faults.needs_network(options.faults) else {}
-    cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 3, **hosts)
+    cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 3, 16, **hosts)
     with contextlib.ExitStack() as cleanup:
         try:
             faults = store_faults.Faults(cluster, options.faults, cleanup, options.old)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Appends to and polls a stream on three default nodes, killing each in turn while it leads groups.
+"""Appends to and polls a stream on three nodes with 16 groups, killing each in turn while it leads groups.
 
 The history must pass `pawl-check --model kafka`, and every partition's offsets must count from 0 without a gap. Two
 competing consumers copy the stream in transactions, and the copy must have every record exactly once.
@@ -132,7 +132,7 @@ def main():
     options = parser.parse_args()
     directory = pathlib.Path(tempfile.mkdtemp(prefix="pawl-streams-"))
     print(f"logs, data and history, kept after a failure: {directory}")
-    cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 3)
+    cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 3, groups=16)
     with contextlib.closing(Client(cluster)) as client, contextlib.ExitStack() as cleanup:
         cleanup.callback(cluster.kill)
         cluster.start()

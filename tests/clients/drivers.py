@@ -40,10 +40,10 @@ def add_arguments(parser):
 
 
 def make_cluster(options, directory, count, cleanup):
-    """Nodes with default flags and a REST port, not yet started."""
+    """Nodes with a REST port, not yet started."""
     nodes.PORTS = range(*options.ports)
     directory.mkdir()
-    cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, count)
+    cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, count).shard()
     cleanup.callback(cluster.kill)
     for node in cluster.nodes:
         node.serve_rest()

@@ -19,14 +19,15 @@ TEST(CommandLine, ANewFolderBeginsAloneOnlyIfItMay) {
   EXPECT_TRUE(Membership(known.value()).is_alone());
 }
 
-TEST(CommandLine, ThreeFoundersHaveManyGroupsUnlessTheySayOtherwise) {
+TEST(CommandLine, MoreThanFiveFoundersHaveManyGroupsUnlessTheySayOtherwise) {
   CommandLine line = line_of(2);
+  EXPECT_EQ(first_start(line, 7)->groups, 1U);
+  line.members.insert({{NodeId{4}, at("m4")}, {NodeId{5}, at("m5")}});
+  const KnownCluster of_five = first_start(line, 7).value();
+  EXPECT_EQ(of_five.groups, 1U);
+  line.members.emplace(NodeId{6}, at("m6"));
   EXPECT_EQ(first_start(line, 7)->groups, 16U);
-  line.members.erase(NodeId{3});
-  const KnownCluster of_two = first_start(line, 7).value();
-  EXPECT_EQ(of_two.groups, 1U);
-  EXPECT_EQ(later_start(line_of(2), of_two)->groups, 16U) << "the third was forgotten at first";
-  line = line_of(2);
+  EXPECT_EQ(later_start(line, of_five)->groups, 16U) << "the sixth was forgotten at first";
   line.groups = 1;
   EXPECT_EQ(first_start(line, 7)->groups, 1U);
 

@@ -1,4 +1,4 @@
-"""Pooled limits and leases on three nodes with the default 16 groups. Usage: default_cluster_test.py BIN"""
+"""Pooled limits and leases on three nodes with 16 groups and default limits. Usage: default_cluster_test.py BIN"""
 
 import pathlib
 import sys
@@ -14,7 +14,7 @@ from cluster import campaign, nodes, pipeline  # noqa: E402
 class DefaultCluster(unittest.TestCase):
     def start(self, *flags):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", directory, 3)
+        self.cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", directory, 3, groups=16)
         self.addCleanup(self.cluster.kill)
         for node in self.cluster.nodes:
             node.command += flags

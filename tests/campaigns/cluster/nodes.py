@@ -141,6 +141,13 @@ class Cluster:
         self.endpoints = ",".join(node.grpc for node in self.nodes)
         self.client_flags = []
 
+    def shard(self):
+        """Call before start(). Gives three or more nodes 16 groups, unless their flags have a count."""
+        for node in self.nodes if len(self.nodes) >= 3 else []:
+            if not any(str(it).startswith("--groups") for it in node.command):
+                node.command += ["--groups", "16"]
+        return self
+
     def use_storage(self, back_end):
         """Call before start(). None passes no flag, which earlier releases would not know."""
         for node in self.nodes if back_end else []:

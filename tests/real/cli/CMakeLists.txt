@@ -7,7 +7,7 @@ add_test(NAME cli_tutorial_test
 set_tests_properties(cli_tutorial_test PROPERTIES LABELS "real;threads" TIMEOUT 300)
 add_dependencies(threaded_tests pawl pawld)
 
-foreach(cluster default one-group one-node)
+foreach(cluster default many-groups one-node)
   add_test(NAME recipes_test_${cluster}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR} ${cluster})
   set_tests_properties(recipes_test_${cluster} PROPERTIES LABELS "real" TIMEOUT 600)

@@ -63,8 +63,11 @@ TEST_F(HealthTest, AnUpgradeIsNotFinalWhileTheLeaderIsOld) {
   EXPECT_EQ(old_nodes_text(survey()), "node 1 does not support feature level 6; upgrade it");
 }
 
-TEST_F(HealthTest, GrowingASingleGroupWarns) {
-  status(1).mutable_members()->DeleteSubrange(1, 2);
+TEST_F(HealthTest, GrowingASingleGroupBeyondFiveNodesWarns) {
+  status(1).set_group_count(1);
+  EXPECT_EQ(growth_warning(status(1), MemberAction::Add), "");
+  for (const std::uint64_t id : {4U, 5U}) status(1).add_members()->set_id(id);
+  status(1).set_group_count(2);
   EXPECT_EQ(growth_warning(status(1), MemberAction::Add), "");
   status(1).set_group_count(1);
   EXPECT_TRUE(growth_warning(status(1), MemberAction::Add).contains("pawld recover --groups"));
@@ -98,6 +101,13 @@ TEST_F(HealthTest, AReplicaThatIsCatchingUpDoesNotCount) {
 TEST_F(HealthTest, AStalledDiskDoesNotCount) {
   status(3).set_disk_stalled(true);
   expect_only_third_can_stop();
+}
+
+TEST_F(HealthTest, ASlowDiskIsNamed) {
+  status(3).set_slow_write_ms(1500);
+  EXPECT_EQ(exit_code(), 0);
+  EXPECT_TRUE(report_health(Format::Text, survey(), {})
+                  .text.contains("the disk of node 3 is slow: a write took 1500 ms"));
 }
 
 TEST_F(HealthTest, AnUnreachableNodeDoesNotCount) {

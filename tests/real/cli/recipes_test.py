@@ -1,7 +1,7 @@
 """The programs of docs/recipes.md as they stand there, on three nodes whose leader dies every few seconds,
 and at least once while the program of each recipe runs.
 
-Usage: recipes_test.py BIN ROOT default|one-group|one-node
+Usage: recipes_test.py BIN ROOT default|many-groups|one-node
 
 With one group, each killed leader is that of the recipe's own names. A single node is not killed.
 """
@@ -24,7 +24,7 @@ ROOT = pathlib.Path(sys.argv[2])
 
 from cluster import nodes  # noqa: E402
 
-NODE_COUNT, GROUPS = {"default": (3, None), "one-group": (3, 1), "one-node": (1, None)}[sys.argv[3]]
+NODE_COUNT, GROUPS = {"default": (3, None), "many-groups": (3, 16), "one-node": (1, None)}[sys.argv[3]]
 KILLS_LEADERS = NODE_COUNT > 1
 
 # What the recipes leave to their readers.
@@ -341,7 +341,7 @@ def main():
                     follow(recipe, places[recipe])
                 sleeper.result()
             killer.has_enough.set()
-            if GROUPS == 1:
+            if sys.argv[3] == "default":
                 a_silent_leader_costs_no_lock(places[RECIPES[0]], cluster)
         except (Failed, nodes.ClusterError) as failure:
             print(failure)

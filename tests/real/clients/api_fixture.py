@@ -111,7 +111,7 @@ class ApiTest(unittest.TestCase):
             # These tests send each request once, so a pause of a busy machine must not cost an election or a timeout.
             node.command += ["--election-ms", "1500", "--forward-ms", "10000"] if cls.node_count > 1 else []
             node.command += cls.flags
-        cls.prepare(cls.cluster)
+        cls.prepare(cls.cluster.shard())
         cls.cluster.start()
         cls.cluster.leader_of("orders", 60)
         for node in cls.cluster.nodes:

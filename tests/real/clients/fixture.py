@@ -32,6 +32,7 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(cluster.kill)
         for node in cluster.nodes:
             node.command += flags(cluster)
+        cluster.shard()
         cluster.start()
         cluster.leader_of("orders", 60)
         return cluster

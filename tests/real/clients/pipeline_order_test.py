@@ -61,7 +61,7 @@ READERS = {
 
 class PipelineOrder(ClusterTest):
     def start_apart(self):
-        cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", self.directory(), 3)
+        cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", self.directory(), 3, groups=16)
         self.addCleanup(cluster.kill)
         links = [Link(f"{nodes.LOOPBACK}:{node.peer_port}") for node in cluster.nodes]
         for link in links:

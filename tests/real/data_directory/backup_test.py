@@ -255,7 +255,7 @@ class Long(BackupTest):
             self.check_restore(*backup, load).kill()
 
     def test_large_values_and_interruptions(self):
-        cluster = self.started(3, "--state-mb-per-second", "4")
+        cluster = self.started(3, "--groups", "16", "--state-mb-per-second", "4")
         first, second, third = cluster.nodes
         values = {f"large-{i}": os.urandom(3 * MIB // 4).hex() for i in range(8)}
         for key, value in values.items():
