@@ -72,14 +72,14 @@ print('changed', [it for it in {changes!r} if attempt(eval, it + ' and 0', globa
         self.assertEqual(before, snapshot(real))
 
     def test_a_node_gets_its_own_directories(self):
-        real = self.write("home/data/orders", "kept").parent
-        self.write("home/settings/name", "kept")
-        shutil.copy(HERE / "node.py", self.write("home/app/__main__.py", ""))
+        real = self.write("project/data/orders", "kept").parent
+        self.write("project/settings/name", "kept")
+        shutil.copy(HERE / "node.py", self.write("project/app/__main__.py", ""))
         self.directory = real.parent
         before = snapshot(self.directory)
         keeps = ("import os; place = sys.argv[-1].rpartition('=')[2]; os.path.isdir(place) or os.mkdir(place); "
                  "assert os.listdir(place) in ([], ['own']); open(place + '/own', 'w'); open('/tmp/own', 'w')")
-        for arguments in (["data"], ["./data/"], ["../home/data"], [str(real)], [f"--data-path={real}"],
+        for arguments in (["data"], ["./data/"], ["../project/data"], [str(real)], [f"--data-path={real}"],
                           ["-d", f"{real}/new"]):
             with self.subTest(arguments):
                 self.assertIn("note: each node has its own", self.passes(ONE, [*NODE, "echo", keeps, *arguments]))
