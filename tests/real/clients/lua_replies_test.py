@@ -8,6 +8,7 @@ import os
 import random
 import shutil
 import socket
+import tempfile
 import unittest
 
 from api_fixture import ApiTest, b64
@@ -58,6 +59,9 @@ class Replies(ApiTest):
     def setUp(self):
         programs = filter(None, [shutil.which("redis-server"), os.environ.get("PAWL_REDIS_8")])
         self.peers = [start_redis(self, it) for it in programs]
+
+    def directory(self):
+        return self.enterContext(tempfile.TemporaryDirectory())
 
     def later_peers(self):
         clients = [self.enterContext(Client(it)) for it in self.peers]
