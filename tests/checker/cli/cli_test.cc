@@ -71,7 +71,7 @@ TEST_F(PawlCheck, JudgesLongPipesWhileReading) {
   const std::string register_lines =
       "for (i = 1; i <= 500000; ++i) { print \"[0 :invoke :write \" i \"]\"; print \"[0 :ok :write \" i "
       "\"]\" }";
-  EXPECT_EQ(piped(register_lines).code, 0);
+  EXPECT_EQ(piped(register_lines + "; print \"[0 :invoke :read nil] [0 :ok :read 500000]\"").code, 0);
   const Outcome ordered = run("--json -", "awk 'BEGIN { " + numbers + " }' | ");
   EXPECT_THAT(ordered.text, HasSubstr("\"order\":[0,1,2,")) << "who asks for the order has it";
 }
@@ -183,8 +183,8 @@ TEST_F(PawlCheck, AsksTheSearchWhatDependenciesLeaveOpen) {
   const Outcome strict = run("--model rw-register " + doubled);
   EXPECT_EQ(strict.code, 1);
   EXPECT_THAT(strict.text, HasSubstr("by search"));
-  EXPECT_EQ(run("--level serializable " + doubled).code, 0);
-  EXPECT_EQ(run("--level strong-snapshot-isolation " + doubled).code, 2);
+  EXPECT_EQ(run("--allow-vacuous --level serializable " + doubled).code, 0);
+  EXPECT_EQ(run("--allow-vacuous --level strong-snapshot-isolation " + doubled).code, 2);
 }
 
 }  // namespace

@@ -116,7 +116,7 @@ TEST_F(Deadlines, AreKeptInEveryPhase) {
   expect_kept("--search " + next, 0);
   expect_kept("--html " + (folder_ / "next.html").string() + " " + next, 0);
   expect_kept("- < " + next, 0);
-  expect_kept(history_of("write.edn", kWrite), 0);
+  expect_kept(history_of("write.edn", kWrite, "[0 :invoke :read nil] [0 :ok :read 200000]\n"), 0);
   expect_kept("--model mutex " + history_of("lock.edn", kLock), 0);
   expect_kept(
       "--model counter " + history_of("add.edn", kAdd, "[0 :invoke :read nil] [0 :ok :read 200000]\n"), 0);

@@ -40,13 +40,13 @@ TEST_F(Memory, IsKeptInEveryPhase) {
   for (const std::string form : {"", "--json ", "--edn ", "--search "}) expect_kept(form + next, 0);
   expect_kept("--html " + (folder_ / "next.html").string() + " " + next, 0);
   expect_kept("- < " + next, 0);
-  expect_kept(history_of("write.edn", kWrite), 0);
+  expect_kept("--allow-vacuous " + history_of("write.edn", kWrite), 0);
   expect_kept("--model mutex " + history_of("lock.edn", kLock), 0);
-  expect_kept("--model counter " + history_of("add.edn", kAdd), 0);
+  expect_kept("--allow-vacuous --model counter " + history_of("add.edn", kAdd), 0);
 }
 
 TEST_F(Memory, IsKeptWithAKeyToEachOperation) {
-  const std::string keys = history_of("keys.edn", kWriteToManyKeys);
+  const std::string keys = "--allow-vacuous " + history_of("keys.edn", kWriteToManyKeys);
   expect_kept("--tuples yes " + keys, 0);
   expect_kept("--tuples yes --json " + keys, 0);
   expect_kept("--tuples yes --model kv --whole --init nil --deadline 1 " + keys, 2);

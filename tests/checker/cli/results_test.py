@@ -217,7 +217,7 @@ class Results(unittest.TestCase):
 
     def test_a_reply_must_repeat_the_steps_of_its_request(self):
         request = "[[:r :a nil] [:w :a 2]]"
-        self.check(0, op("txn", request, "[[:read :a nil] [:write :a 2]]"))
+        self.check(0, op("txn", request, "[[:read :a nil] [:write :a 2]]"), "--allow-vacuous")
         for reply in ("", "[:r :a nil]", "[:r :b nil] [:w :a 2]", "[:r :a nil] [:w :a 3]", "[:w :a 2] [:r :a 2]",
                       "[:r :a nil] [:append :a 2]", "[:r :a nil] [:w :a 2] [:w :b 1]"):
             for flags in ((), ("--search",), ("--level", "read-committed"), ("--model", "long-fork")):
