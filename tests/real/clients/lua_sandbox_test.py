@@ -37,7 +37,7 @@ REFUSED = {
 }
 EXPRESSIONS = [
     "1, -2.9, 'a', true, false, {{}}, nil, 7", "{ok = 'a\\r\\nb'}, {err = 'MY error'}, redis.error_reply('x')",
-    "redis.sha1hex(''), redis.status_reply('y')", "redis.call('echo', 2^53), redis.call('echo', 0.1)",
+    "redis.sha1hex(''), redis.status_reply('y')", "redis.call('echo', 2^53), redis.call('echo', 0.375)",
     "redis.call('set', 'k', 'x'), redis.call('mget', 'k', 'none'), pcall(redis.call, 'incr', 'k')",
     "cjson.encode({1, {a = cjson.null}}), cjson.decode('[1, \"x\"]'), (pcall(cjson.decode, '['))",
     "bit.tohex(bit.bxor(255, 1), -4)", "xpcall(function() error('x', 0) end, string.upper)",
