@@ -226,7 +226,7 @@ SLOW = (
          command="run"),
     Case("a scenario asks for each site", VIOLATION, r"(?s)is lost.*--at-site crash@", "syncs = False", command="run",
          faults='each_site: true site_faults: "crash" site_visits: "last" site_filter: "write of"'),
-    Case("an option overrides that", PASS, "runs for 1 sites", "syncs = False",
+    Case("an option overrides that", PASS, "2 runs for 2 sites", "syncs = False",
          command="run --site-faults kill-process",
          faults='each_site: true site_faults: "crash" site_visits: "last" site_filter: "write of"'),
     *(Case(faults, 65, says, faults=faults) for faults, says in (

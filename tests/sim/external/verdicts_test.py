@@ -168,7 +168,7 @@ class Slow(Verdicts):
                     ([server(), suite(40, 1), check], 1, "exit-status .*c1 exited"),
                     ([server(), interrupted], 2, "c1 was cut short"),
                     ([server(), interrupted, check], 1, "c1 exited with status 2"),
-                    ([server(), suite(9, 0, "timeout_ms: 0")], 65, "timeout_ms must be at least 1"),
+                    ([server(), suite(9, 0, "timeout_ms: 0")], 65, "timeout_ms: 0 is outside 1 to"),
                     ([server(), suite(9, 0, "endless: true timeout_ms: 9")], 65, "does not apply beside endless"),
                     ([server(), workload("set", "endless: true")], 65, "endless applies only to a command"))
         self.scenario(server(), suite(99, 0), check)
@@ -185,9 +185,11 @@ class Slow(Verdicts):
 
     def test_a_lock_in_a_drivers_own_history(self):
         refusing = answering("'fail' if again or request == 'acquire' and len(links) > 1 else 'ok'")
+        # A call that the crash interrupts might hold the lock.
+        pause = "time.sleep(turn == 2) or "
         for function, code, says in (("'acquire'", 0, "run passed"),
                                      ("'release' if turn == 1 else 'acquire'", 1, "acquire succeeded .* but none")):
-            client = calling(function).replace("register --init 1", "mutex")
+            client = calling(pause + f"({function})").replace("register --init 1", "mutex")
             self.expect(([refusing, client, ONE_CRASH], code, says))
 
     def test_members_behind_a_drivers_own_history(self):
