@@ -104,6 +104,18 @@ print('full', attempt(os.writev, files[0], [bytes(3000)] * 2), attempt(os.write,
                         fault("FULL_DISK", 200), f'file_system: "{rules}"', faults_ms=4000, warmup_ms=100,
                         says=f"log: full {says}\n")
 
+    def test_a_full_disk_may_lack_inodes(self):
+        create = ATTEMPT + """
+import os, time
+def opened(name): return attempt(lambda: os.close(os.open(name, os.O_WRONLY | os.O_CREAT)))
+opened('old')
+for number in range(999):
+    time.sleep(0.05)
+    if not os.statvfs('.').f_bavail: print('full', os.statvfs('.').f_ffree > 0, opened(str(number)), opened('old'))"""
+        trace = self.replay(server(f"{python(create)} & exec {LISTEN}"), driver("import time; time.sleep(3)"),
+                            fault("FULL_DISK", 200), faults_ms=4000, warmup_ms=100)
+        self.assertEqual({"True None None", "False ENOSPC None"}, set(re.findall("log: full (.*)", trace)))
+
     def test_a_failed_sync_may_drop_its_pages(self):
         retry = ATTEMPT + """
 import os, time
