@@ -197,7 +197,7 @@ class Slow(Verdicts):
             return answering(reply).replace('hosts: "db"', 'hosts: ["db", "n2"]')
         crash = ONE_CRASH.replace("CRASH", 'CRASH hosts: "n2"')
         for reply, host, function, code, says in (
-                ("'fail' if again else 'ok'", "HOSTS[turn % 2]", "'read'", 1, "n2 served before the faults"),
+                ("'fail' if again else 'ok'", "HOSTS[turn % 2]", "'read'", 1, "n2 served none of"),
                 ("'fail' if again else 'ok'", "HOSTS[turn % 2 * (turn < 40)]", "'read'", 0, "run passed"),
                 ("'fail' if again and request == 'write' else 'ok'", "HOSTS[turn % 2]",
                  "['read', 'write'][turn // 2 % 2]", 0, "run passed")):
