@@ -83,7 +83,6 @@ func TestFailedTxWritesNothing(t *testing.T) {
 
 func TestEveryRerunPassesTheFailedToken(t *testing.T) {
 	failed, conflicts := make(chan string, 1), 0
-	failed <- ""
 	c := connectTo(t, intercept(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		body := must(io.ReadAll(r.Body))
 		r.Body = io.NopCloser(bytes.NewReader(body))
