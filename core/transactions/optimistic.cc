@@ -165,10 +165,16 @@ Optimistic::Progress Optimistic::execute_on_name(const Step& step, WallTime now)
 void Optimistic::note_use(const Step& step, Record& record) {
   // On its own, this part would not know of the sequence, and only its commit would fail.
   const bool fails_early = is_blind(step) && record.content.sequence && record.used_in != part_;
-  const bool sees_provisional_revision = !std::holds_alternative<machine::StoreOperation>(step) &&
-                                         record.defined_in != 0 && record.defined_in != part_;
-  if (savepoint_ && (fails_early || sees_provisional_revision)) savepoint_->is_affected = true;
   record.used_in = part_;
+  if (!savepoint_) return;
+  savepoint_->is_affected = savepoint_->is_affected || fails_early;
+  if (std::holds_alternative<machine::StoreOperation>(step)) return;
+  // An uncommitted write leaves a provisional revision. The numbers that follow it are exact.
+  const auto saved = savepoint_->records.find(name_of(step));
+  const Record& before = saved == savepoint_->records.end() ? record : saved->second;
+  const bool only_takes_numbers = std::holds_alternative<machine::SequenceReserve>(step);
+  if (!before.writes.empty() && (!only_takes_numbers || before.defined_in != 0))
+    savepoint_->is_affected = true;
 }
 
 Optimistic::Progress Optimistic::execute_numbered(store::SetKeyRequest set, WallTime now) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <tuple>
 #include <utility>
 
 #include "core/machine/name_kinds.h"
@@ -148,6 +149,12 @@ void Attempt::call_on_sequences(const resp::Command& command, std::string& out) 
     auto step = resp::step_of(std::move(ask));
     if (!step) return resp::add_error(out, kNotAllowed);
     steps.push_back(*std::move(step));
+  }
+  // A range is reported with its revision. Reading the sequence makes that independent of the script's batch.
+  for (const machine::Step& step :
+       plan->shape == resp::Shape::Range ? std::span(steps) : std::span<machine::Step>()) {
+    const machine::Step get = machine::SequenceGet{transactions::name_of(step).key};
+    std::ignore = execute({&get, 1});
   }
   const auto answers = execute(steps);
   if (!answers) return resp::add_error(out, answers.error());
