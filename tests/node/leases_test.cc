@@ -159,7 +159,7 @@ TEST(Leases, ANewLeaderThatCannotLogTheTimePromisesNothing) {
   const std::uint64_t second = cluster.elect();
   ASSERT_NE(second, 0U);
   const ClientRef client = cluster.ask(second, machine::Request{{}, machine::LockRenew{"a", 1, seconds(60)}});
-  cluster.settle();
+  cluster.pass(seconds(1));
   ASSERT_TRUE(cluster.answer(client));
   EXPECT_FALSE(cluster.answer(client)->outcome) << "the others may count from an earlier moment than it does";
 }

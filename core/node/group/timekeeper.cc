@@ -29,6 +29,11 @@ bool has_entries_in_flight(const StepContext& ctx) {
   return ctx.raft.is_leader() && ctx.raft.last_index() > ctx.state.index();
 }
 
+/// Changes when the node begins to lead, and with each applied entry.
+std::pair<Term, LogIndex> progress_of(const StepContext& ctx) {
+  return {ctx.raft.is_leader() ? ctx.raft.term() : Term{}, ctx.state.index()};
+}
+
 }  // namespace
 
 Command Timekeeper::begin_command(const StepContext& ctx) const {
@@ -83,15 +88,14 @@ void Timekeeper::note_stall(const Stall& stall, const StepContext& ctx) {
 }
 
 void Timekeeper::note_progress(const StepContext& ctx) {
-  const std::pair progress(ctx.raft.term(), ctx.state.index());
+  const auto progress = progress_of(ctx);
   if (std::exchange(progress_, progress) != progress || !has_entries_in_flight(ctx))
     progress_at_ = ctx.now.monotonic;
 }
 
 std::optional<Instant> Timekeeper::log_stalled_since(const StepContext& ctx) const {
   const bool is_stalled = ctx.now.monotonic - progress_at_ > longest_silence(ctx.options) &&
-                          has_entries_in_flight(ctx) &&
-                          progress_ == std::pair(ctx.raft.term(), ctx.state.index());
+                          has_entries_in_flight(ctx) && progress_ == progress_of(ctx);
   return is_stalled ? std::optional(progress_at_) : std::nullopt;
 }
 

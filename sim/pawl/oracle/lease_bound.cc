@@ -47,7 +47,10 @@ void LeaseBound::stepped(const NodeStep& step) {
   const LogIndex before = std::exchange(leadership.last, raft.last);
   leadership.was_hindered = leadership.was_hindered || raft.is_handing_over || step.status.disk_is_full;
   const Duration waited = leadership.log_wait.stepped(step);
-  leadership.longest_wait = std::max(leadership.longest_wait, waited);
+  // An expiry also waits for a transaction that holds its lock, and for the node's slow steps.
+  const Duration held = step.status.store.holds > 0 ? queue_time_max_ : Duration{};
+  const Duration slow = step.follows ? step.follows->until - step.follows->from : Duration{};
+  leadership.longest_wait = std::max({leadership.longest_wait, waited, held, slow});
   if (waited > silence_max_) {
     leadership.stalled = {step.now - waited, step.now};
     leadership.slow_step = std::max(leadership.slow_step, waited);
