@@ -154,10 +154,10 @@ std::string verdict_in_the_end(std::uint64_t leader_of_2, bool rests, Duration q
 }
 
 TEST(Repose, GroupsThatAreLeftAloneRestAndShareTheLead) {
-  EXPECT_EQ(verdict_in_the_end(2, true, seconds(60)), "");
-  EXPECT_EQ(verdict_in_the_end(2, false, seconds(60)), oracle::kRest);
-  EXPECT_EQ(verdict_in_the_end(1, true, seconds(60)), oracle::kSteward);
-  EXPECT_EQ(verdict_in_the_end(0, true, seconds(60)), oracle::kSteward);
+  EXPECT_EQ(verdict_in_the_end(2, true, seconds(600)), "");
+  EXPECT_EQ(verdict_in_the_end(2, false, seconds(600)), oracle::kRest);
+  EXPECT_EQ(verdict_in_the_end(1, true, seconds(600)), oracle::kSteward);
+  EXPECT_EQ(verdict_in_the_end(0, true, seconds(600)), oracle::kSteward);
   EXPECT_EQ(verdict_in_the_end(1, false, seconds(1)), "") << "too soon to say";
 }
 

@@ -113,11 +113,11 @@ class Recover(support.Test):
             self.assertIn("reached epoch 30", output)
         self.assertFalse((old.parent / "unused").exists())
 
-    def test_final_directories_recover_exactly_and_copies_get_a_warning(self):
+    def test_final_directories_recover_exactly_and_copies_raise_tokens(self):
         node, old, (_, held) = self.single_node("INCR orders", "LOCK.ACQUIRE job 600000")
         copy = shutil.copytree(old, old.parent / "copy")
         for source in (old, copy):
-            self.assertEqual("--stale" in self.recover(node, source), source == copy)
+            self.recover(node, *["--final"] * (source == copy), source)
             self.assertEqual(ask(node, "INCR orders"), 2)
             self.assertEqual(ask(node, f"LOCK.RELEASE job {held}"), "OK")
             self.assertEqual(token(node, "job") > 2**48, source == copy)

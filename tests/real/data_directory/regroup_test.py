@@ -118,8 +118,11 @@ class Quick(Regrouping):
 
     def test_the_limit_on_free_form_keys_follows_the_count(self):
         def limit_of(node):
-            [status] = self.json(node, "status")
-            return next(int(it["max"]) for it in status["fills"] if it["name"] == "free_form_keys")
+            stop(node)
+            support.serve_metrics(node)
+            node.start()
+            ask(node, "SEQ.LIST")
+            return support.metric(node, 'pawl_limit_max{limit="free_form_keys"}')
 
         [node] = self.started(1, "--groups", "16").nodes
         self.assertEqual(limit_of(node), 1_000_000)
