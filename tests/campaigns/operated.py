@@ -1,4 +1,4 @@
-"""A cluster of real nodes with default flags and 16 groups, driven by the commands that the manual gives an operator."""
+"""Real nodes with 16 groups, driven by the commands that the manual gives an operator."""
 
 import binascii
 import http.client

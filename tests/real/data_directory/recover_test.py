@@ -34,13 +34,13 @@ class Recover(support.Test):
         return node, node.data, replies
 
     def test_a_copy_is_trusted_only_on_the_operators_word(self):
-        for flag, reply in ("--stale", "-EXHAUSTED"), ("--final", 2):
-            with self.subTest(flag):
+        for word, reply in ("--stale", "-EXHAUSTED"), ("--final", 2):
+            with self.subTest(word):
                 node, old, _ = self.single_node("SEQ.NEXT invoices CREATE")
                 copy, unused = shutil.copytree(old, self.directory() / "copy"), self.directory() / "unused"
                 self.assertRegex(self.pawld("recover", "--into", unused, copy, status=65), "--final.*--stale")
                 self.assertFalse(unused.exists())
-                self.recover(node, flag, copy)
+                self.recover(node, word, copy)
                 self.assertEqual(support.write(node, "SEQ.NEXT invoices"), reply)
 
     def test_a_minority_suspends_sequences_and_advances_counters(self):
