@@ -62,6 +62,8 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
                   .group = shared.group,
                   .read_mail = shared.read_mail};
   writes_.advance_to(shared.seq);
+  // An input can append a configuration, which has not been waiting since the last step.
+  time_.note_progress(ctx);
   if (shared.liveness != nullptr) quiescence_.credit_heartbeats(*shared.liveness, ctx);
   if (inputs.size() > kFewInputs) ctx.arrivals.reserve(inputs.size());
   for (Input& input : inputs) dispatch(input, shared.liveness, choices, ctx);
