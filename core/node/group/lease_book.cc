@@ -82,6 +82,9 @@ void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
   const bool may_be_told_more = applied_ < first_own_ || renewed_by_.contains(key);
   PAWL_SOMETIMES("node.lease-is-not-booked-yet", may_be_told_more);
   if (may_be_told_more) return;
+  // The entry that extends this lease for slow work may still be in flight.
+  if (until > claim.ends)
+    until = std::max(until, std::min(grace_until_, slow_work_ended_ + machine::with_drift(claim.lease)));
   // Whatever the holder was told before is no more than the log says.
   until = std::max(claim.ends, until);
   told_.emplace(key, Told{.until = until, .slow_work_before = slow_work_ended_});
