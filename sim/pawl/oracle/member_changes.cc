@@ -56,6 +56,9 @@ void MemberChanges::stepped(const NodeStep& step, const LogBook& logs) {
     leader.heard_at[heard.from] = listening_time(step);
     leader.responded.insert(heard.from);
   }
+  for (const PulseHeard& pulse : step.pulses)
+    if (const auto heard = leader.heard_at.find(pulse.from); heard != leader.heard_at.end())
+      heard->second = std::max(heard->second, listening_time(step) - (step.now - pulse.at));
   const bool has_own_commit = logs.term_at(step.node, status.commit) == status.term;
   if (step.persist != nullptr) {
     for (const raft::Entry& entry : step.persist->log.append) {
@@ -94,8 +97,7 @@ std::string_view MemberChanges::objection(const NodeStep& step, const Leader& le
   const auto is_reachable = [&](NodeId voter) {
     const auto heard = leader.heard_at.find(voter);
     if (heard == leader.heard_at.end()) return false;
-    return voter == self || listening_time(step) < heard->second + election_timeout_ ||
-           step.now < pulse_of(voter, step.pulses).at + election_timeout_;
+    return voter == self || listening_time(step) < heard->second + election_timeout_;
   };
   if (!has_majority({.voters = next.voters, .outgoing = {}}, is_reachable))
     return "although it cannot reach a majority of the new voters";
