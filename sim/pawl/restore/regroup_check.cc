@@ -187,7 +187,7 @@ class RegroupingCheck {
       bool is_on_record = false;
       for (GroupId group; group.value < before_.group_count(); group = group.next())
         is_on_record = is_on_record || before_.machine(group).answered().remembers(*request);
-      // One that is not on record may run anew in the old cluster alone, which changes the marks of replays.
+      // Recorded requests go first: retrying another can run it again, which changes later replayed replies.
       retries.emplace(is_on_record ? retries.begin() : retries.end(), &call, is_on_record);
     }
     return retries;
