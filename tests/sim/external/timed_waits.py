@@ -1,6 +1,7 @@
 """Waits that a fault makes longer or shorter. Usage: timed_waits.py jumps | keepalive [HOST]"""
 
 import ctypes
+import errno
 import os
 import select
 import signal
@@ -14,11 +15,25 @@ from time import CLOCK_MONOTONIC, CLOCK_REALTIME
 from behaviours import FUTEX, attempt, call, libc
 
 SECONDS = 10
+ABSOLUTE, CANCEL_ON_SET = 1, 2
 WAIT_BITSET, ON_WALL_CLOCK, TIMER_CREATE, TIMER_SETTIME = 9, 256, 222, 223
+# With TFD_TIMER_CANCEL_ON_SET: the calls, their errors, and whether the last one waits for the wall clock.
+CANCELLATIONS = {
+    "set read read": (" read=ECANCELED", True),
+    "set poll set read": (" set=ECANCELED", True),
+    "set poll unflagged read": ("", True),
+    "set unflagged read": ("", True),
+    "set sleep disarm nonblocking read": (" read=EAGAIN", False),
+    "disarm sleep read": (" read=ECANCELED", False),
+    "expired sleep read nonblocking read": (" read=ECANCELED read=EAGAIN", False),
+    "sleep expired read": ("", False),
+    "relative read": ("", False),
+    "monotonic read": ("", False),
+}
 
 
-def timespec(clock, is_absolute):
-    return struct.pack("qq", *divmod(time.clock_gettime_ns(clock) * is_absolute + SECONDS * 10 ** 9, 10 ** 9))
+def timespec(clock, is_absolute, seconds=SECONDS):
+    return struct.pack("qq", *divmod(time.clock_gettime_ns(clock) * is_absolute + seconds * 10 ** 9, 10 ** 9))
 
 
 def futex(clock, is_absolute):
@@ -43,16 +58,44 @@ def timer(clock, is_absolute):
     signal.sigwait([number])
 
 
+def cancellation(story):
+    """Makes the story's calls on one timerfd, and returns their errors. The clock jumps within 5 s."""
+    clock = CLOCK_MONOTONIC if "monotonic" in story else CLOCK_REALTIME
+    timer, deadline, flagged = libc.timerfd_create(clock, 0), timespec(clock, True), ABSOLUTE | CANCEL_ON_SET
+
+    def arm(flags, value):
+        if libc.timerfd_settime(timer, flags, bytes(16) + value, None) != 0:
+            raise OSError(ctypes.get_errno(), "timerfd_settime")
+    calls = {"set": lambda: arm(flagged, deadline), "monotonic": lambda: arm(flagged, deadline),
+             "unflagged": lambda: arm(ABSOLUTE, deadline), "disarm": lambda: arm(flagged, bytes(16)),
+             "expired": lambda: arm(flagged, timespec(clock, True, 0)),
+             "relative": lambda: arm(CANCEL_ON_SET, timespec(clock, False)), "read": lambda: os.read(timer, 8),
+             "poll": lambda: select.select([timer], [], []), "sleep": lambda: time.sleep(SECONDS),
+             "nonblocking": lambda: os.set_blocking(timer, False)}
+    errors = []
+    for name in story.split():
+        try:
+            calls[name]()
+        except OSError as error:
+            errors.append(f"{name}={errno.errorcode[error.errno]}")
+    return errors
+
+
 def jumps():
     def measure(wait, clock, is_absolute):
         began = time.monotonic()
         wait(clock, is_absolute)
-        words = wait.__name__, ("wall", "monotonic")[clock], ("relative", "absolute")[is_absolute]
+        report(began, wait.__name__, ("wall", "monotonic")[clock], ("relative", "absolute")[is_absolute])
+
+    def tell(story):
+        report(time.monotonic(), f"{story}:", *cancellation(story))
+
+    def report(began, *words):
         os.write(2, f"waited {' '.join(words)} {round(time.monotonic() - began)} s\n".encode())
     signal.pthread_sigmask(signal.SIG_BLOCK, range(signal.SIGRTMIN, signal.SIGRTMIN + 4))
     threads = [threading.Thread(target=measure, args=(wait, clock, is_absolute))
                for wait in (futex, sleep, timerfd, timer) for clock in (CLOCK_REALTIME, CLOCK_MONOTONIC)
-               for is_absolute in (0, 1)]
+               for is_absolute in (0, 1)] + [threading.Thread(target=tell, args=(story,)) for story in CANCELLATIONS]
     for thread in threads:
         thread.start()
     return threads

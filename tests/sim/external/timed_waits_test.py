@@ -10,6 +10,7 @@ sys.dont_write_bytecode = True
 
 from harness import HERE, NODE, PYTHON, main  # noqa: E402
 from servers_test import ServerTest, block, driver, program, python, server  # noqa: E402
+from timed_waits import CANCELLATIONS  # noqa: E402
 
 FILES = "files: " + json.dumps([str(HERE / "timed_waits.py"), str(HERE / "behaviours.py")])
 WAITS = f"{shlex.join(PYTHON)} -B timed_waits.py"
@@ -19,13 +20,20 @@ def waits_in(text):
     return {what: int(seconds) for what, seconds in re.findall(r"waited (.*) (\d+) s$", text, re.MULTILINE)}
 
 
+def waits_after(jump):
+    return {**{f"{wait} {clock} {kind}": 10 - jump * ((clock, kind) == ("wall", "absolute"))
+               for wait in ("futex", "sleep", "timerfd", "timer") for clock in ("wall", "monotonic")
+               for kind in ("relative", "absolute")},
+            **{f"{story}:{errors}": 10 - jump * follows for story, (errors, follows) in CANCELLATIONS.items()}}
+
+
 def once(kind, after_ms, more):
     return f"fault {{ kind: {kind} every_ms {{ min: {after_ms} max: {after_ms} }} {more} }}"
 
 
 class ClockJumps(ServerTest):
-    """Only the real machine's clock could jump on Linux, so the rule is that of futex(2), clock_nanosleep(2) and
-    timer_settime(2): an absolute time on the wall clock follows a jump, and no other does."""
+    """An absolute time on the wall clock follows a jump, and no other does. A test must not set the machine's clock,
+    so the expected results are those of `timed_waits.py jumps` on Linux 6.1 in a virtual machine."""
 
     def check(self, jumps, flags="", command=()):
         """Replays seeds until each of the jumps has happened."""
@@ -33,9 +41,7 @@ class ClockJumps(ServerTest):
             waits = waits_in(self.sim(f"replay s.textproto --no-evidence --seed {seed} {flags}", command))
             jump = 10 - waits.get("futex wall absolute", 10)
             if jump in jumps:
-                self.assertEqual({f"{wait} {clock} {kind}": 10 - jump * ((clock, kind) == ("wall", "absolute"))
-                                  for wait in ("futex", "sleep", "timerfd", "timer") for clock in ("wall", "monotonic")
-                                  for kind in ("relative", "absolute")}, waits)
+                self.assertEqual(waits_after(jump), waits)
                 jumps.remove(jump)
             if not jumps:
                 return
@@ -45,8 +51,10 @@ class ClockJumps(ServerTest):
         return once("CLOCK_JUMP", 2000, f"jump_ms {{ min: {seconds}000 max: {seconds}000 }}")
 
     def test_on_a_server(self):
+        # Drift cancels no timer.
+        drift = "clocks { drift_ppm_max: 5000 drift_at_limit: true }"
         self.scenario(server(f"{WAITS} jumps & exec {program('serve')}", FILES), driver("import time; time.sleep(3)"),
-                      block("check", "sleep 15"), self.jump(5), faults_ms=2500)
+                      block("check", "sleep 15"), self.jump(5), drift, faults_ms=2500)
         self.check({5, -5})
 
     def test_on_an_idle_node(self):
