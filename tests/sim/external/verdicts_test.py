@@ -40,6 +40,25 @@ for turn in itertools.count():
         note(link.recv(9).decode() or 'info', f)
     except OSError: note('info', f)
 """
+# It prefers n2. After a failure it tries that member only in one call of RETRY_EVERY.
+FAILING_OVER = """
+import itertools, json, os, socket, sys, time
+turns, has_failed = itertools.count(1), False
+def generate():
+    global has_failed
+    turn = next(turns)
+    for host in ('db',) if has_failed and turn % RETRY_EVERY else ('n2', 'db'):
+        try:
+            link = socket.create_connection((host, 80), 0.3); link.send(b'x'); link.recv(9)
+            return {'type': 'ok', 'value': turn}
+        except OSError: has_failed = True
+    return {'type': 'fail'}
+"""
+OWN_HISTORY = """
+def note(event): print(json.dumps({'f': 'generate', **event}), file=open(os.environ['PAWL_HISTORY'], 'a'))
+while True: time.sleep(0.1); note({'type': 'invoke'}); note(generate())
+"""
+PROTOCOL = "for line in sys.stdin: print(json.dumps(generate()), flush=True)"
 ONE_CRASH = "fault { kind: CRASH aim: NOW every_ms { min: 300 max: 300 } lasts_ms { min: 5000 max: 5000 } }"
 # A lock or a bank, which refuses every condition in the first SECONDS after a restart.
 CONDITIONS = """
@@ -202,6 +221,22 @@ class Slow(Verdicts):
                 ("'fail' if again and request == 'write' else 'ok'", "HOSTS[turn % 2]",
                  "['read', 'write'][turn // 2 % 2]", 0, "run passed")):
             self.expect(([both(reply), calling(function, host=host), crash], code, says))
+
+    def test_a_client_that_fails_over_hides_no_member_that_it_tries(self):
+        crash = ONE_CRASH.replace("CRASH", 'CRASH hosts: "n2"')
+        for reply, retry_every, code, says in (
+                ("None if again else 'ok'", 1, 1, "n2 served none of .* only from another member"),
+                ("None if again else 'ok'", 5, 1, "n2 served none of .* only from another member"),
+                ("None if again and len(links) < 20 else 'ok'", 1, 0, "run passed"),
+                ("None if again else 'ok'", 10 ** 6, 0, "run passed")):
+            servers = answering(reply).replace('hosts: "db"', 'hosts: ["db", "n2"]')
+            client = FAILING_OVER.replace("RETRY_EVERY", str(retry_every))
+            own = block("driver", python(client + OWN_HISTORY), 'model: "unique-ids"')
+            generated = (f'driver {{ workload: "unique-ids" servers: ["n2", "db"] count: 1'
+                         f' client: {json.dumps(python(client + PROTOCOL))} }}')
+            # A workload credits the member that it has named if the client skips it.
+            for calls in (own,) if retry_every == 5 else (own, generated):
+                self.expect(([servers, calls, crash], code, says))
 
     def test_no_exit_excuses_a_memory_fault(self):
         nil = "echo 'panic: runtime error: invalid memory address or nil pointer dereference'"
