@@ -31,7 +31,7 @@ file(GLOB examples CONFIGURE_DEPENDS tests/package/*/CMakeLists.txt)
 list(TRANSFORM examples REPLACE "/CMakeLists.txt$" "")
 install(DIRECTORY ${examples} DESTINATION share/pawl/examples)
 install(DIRECTORY sim/external/examples/ DESTINATION share/pawl/examples/nodes USE_SOURCE_PERMISSIONS
-        PATTERN __pycache__ EXCLUDE)
+        PATTERN __pycache__ EXCLUDE REGEX "/sim/external/examples/+clients$" EXCLUDE)
 install(DIRECTORY sim/external/clients/shipped/ DESTINATION share/pawl/examples/nodes/clients USE_SOURCE_PERMISSIONS
         PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${deploy} DESTINATION share/pawl
