@@ -46,8 +46,8 @@ def after_disk_error(action):
 
 
 def writes(*pieces):
-    """Writes each piece to the file of the assertions, with a call of its own."""
-    return ("out = os.open(os.environ['ANTITHESIS_SDK_LOCAL_OUTPUT'], os.O_WRONLY)\n"
+    """Opens the file of the assertions as Go's SDK does without cgo, and writes each piece with a call of its own."""
+    return ("out = os.open(os.environ['ANTITHESIS_SDK_LOCAL_OUTPUT'], os.O_RDWR | os.O_CREAT); os.ftruncate(out, 0)\n"
             f"for it in {pieces}: os.write(out, it)")
 
 
@@ -65,14 +65,17 @@ FAILED_DISK = fault("FAILED_DISK", 1, 3000)
 KILL_N1 = fault("KILL_PROCESS", 400, 150, 'aim: NOW hosts: "n1"')
 IDS = ("unique-ids", "unique-ids")
 NIL = "panic: runtime error: invalid memory address or nil pointer dereference"
-# As each SDK finds the library and calls it.
-VOIDSTAR = f"""import ctypes
+GUIDANCE = b'{"antithesis_guidance":{"guidance_type":"numeric","guidance_data":{"left":1,"right":9},"hit":true}}'
+# As each SDK finds the library and calls it. A message has no line feed, and a flush follows it.
+VOIDSTAR = """import ctypes
 path = '/usr/lib/libvoidstar.so'
 assert os.access(path, os.R_OK) and os.path.isfile(path) and os.lstat(path).st_size
 library = ctypes.CDLL(path)
 library.init_coverage_module(9, b'symbols'), library.notify_coverage(1)
 assert library.fuzz_get_random() != library.fuzz_get_random()
-library.fuzz_json_data({assertion(False)} + b'beyond its size', {len(assertion(False))}), library.fuzz_flush()"""
+def send(message): library.fuzz_json_data(message + b'beyond its size', len(message)), library.fuzz_flush()
+send(b'{"antithesis_sdk":{"language":{"name":"Go","version":"go1.24"},"protocol_version":"1.1.0"}}')
+"""
 
 QUICK = (
     Case("a sound program survives power cuts", PASS, "(?s)n0 DIES.*run passed", faults=CRASHES),
@@ -91,7 +94,8 @@ QUICK = (
          at_call="if again: answer = 'refuse'", faults=KILL_N1, hosts=2, workloads=IDS),
     Case("a nil dereference after a disk error", VIOLATION, "crash .*n0 has a runtime's report of a memory fault",
          after_disk_error(f"log({NIL!r}); os._exit(2)"), faults=FAILED_DISK),
-    Case("an assertion through the library", VIOLATION, 'n0 failed the assertion "M"', VOIDSTAR),
+    Case("an assertion through the library", VIOLATION, 'n0 failed the assertion "M"',
+         VOIDSTAR + f"send({assertion(False)})"),
     Case("a failed assertion", VIOLATION, 'assertion .*n0 failed the assertion "M"',
          at_call="asserts(assert_type='always', condition=False)"),
     Case("a fault at a site", VIOLATION, r"(?s)is lost.*n0 got crash@\S+ before the write of journal.*--at-site crash@",
@@ -204,10 +208,17 @@ SLOW = (
     *(Case(name, VIOLATION, f'n0 failed the assertion "M"{says}', writes(*pieces)) for name, says, *pieces in (
         ("two threads write lines in two calls each", "", assertion(True), assertion(False), b"\n", b"\n"),
         ("no line feed", "", assertion(False)),
+        ("a buffer begins with guidance", "", GUIDANCE + b"\n" + assertion(False) + b"\n"),
+        ("a buffer ends inside guidance", "", GUIDANCE[:-1], GUIDANCE[-1:] + b"\n" + assertion(False)),
         ("a buffer ends inside a message", "", assertion(True) + b"\n" + assertion(False)[:50], assertion(False)[50:]),
         ("NaN", ': {"a":"NaN","b":."-Infinity","-nan","inf".}',
          assertion(False, b'{"a": NaN, "b": [-Infinity, -nan, inf]}')),
         ("odd strings", ": .*}{", assertion(False, b'{"a": "}{\n\xff", "b": "\\ud800", "c": "\\""}')))),
+    Case("an assertion without a free descriptor", VIOLATION, 'n0 failed the assertion "M"',
+         VOIDSTAR + f"try:\n while True: os.dup(2)\nexcept OSError: send({assertion(False)})"),
+    Case("guidance in a long loop", PASS, "run passed", VOIDSTAR + f"for _ in range(25000): send({GUIDANCE})"),
+    Case("the same in the file", PASS, "run passed",
+         writes() + "\nfor _ in range(25000): os.write(out, %r)" % (GUIDANCE + b"\n")),
     Case("two processes interleave", VIOLATION, 'n0 failed the assertion "M"',
          writes(assertion(False)[:50]) + f"\nif not os.fork(): os.write(out, {assertion(True)}); os._exit(0)"
          f"\nos.wait(); os.write(out, {assertion(False)[50:]})"),
