@@ -213,6 +213,7 @@ SLOW = (
         ("a buffer ends inside a message", "", assertion(True) + b"\n" + assertion(False)[:50], assertion(False)[50:]),
         ("NaN", ': {"a":"NaN","b":."-Infinity","-nan","inf".}',
          assertion(False, b'{"a": NaN, "b": [-Infinity, -nan, inf]}')),
+        ("escapes beside invalid Unicode", r': {"a":"\\"\\n.A"}', assertion(False, b'{"a": "\\"\\n\xff\\u0041"}')),
         ("odd strings", ": .*}{", assertion(False, b'{"a": "}{\n\xff", "b": "\\ud800", "c": "\\""}')))),
     Case("an assertion without a free descriptor", VIOLATION, 'n0 failed the assertion "M"',
          VOIDSTAR + f"try:\n while True: os.dup(2)\nexcept OSError: send({assertion(False)})"),
