@@ -4,14 +4,29 @@
 #include <iterator>
 #include <utility>
 
+#include "core/machine/store/operations.h"
+#include "core/node/command.h"
+#include "real/auth/policy.h"
+
 namespace pawl::real {
 namespace {
 
+/// Such a request follows each change of users or roles, to tell every follower at once that it has
+/// committed.
+bool announces_policy(const machine::Request& request) {
+  const auto* deletion = store::request_as<store::DeleteKeyRequest>(request.operation);
+  return deletion != nullptr && deletion->space == auth::kPolicySpace;
+}
+
+bool is_urgent(const raft::Entry& entry) {
+  return entry.command && std::ranges::any_of(entry.command->requests.others(), announces_policy);
+}
+
 /// Anything else is somebody's answer, a question for readers, or rare.
-bool brings_entries(const node::PeerMessage& message) {
+bool brings_ordinary_entries(const node::PeerMessage& message) {
   const auto* inner = std::get_if<raft::Message>(&message);
   const auto* append = inner == nullptr ? nullptr : std::get_if<raft::AppendRequest>(inner);
-  return append != nullptr && !append->entries.empty();
+  return append != nullptr && !append->entries.empty() && std::ranges::none_of(append->entries, is_urgent);
 }
 
 }  // namespace
@@ -38,7 +53,7 @@ Thrift::Frames Thrift::pass(const node::Envelope& envelope, Frames frames, Insta
   const auto voter = std::ranges::find(voters_, envelope.to, &Voter::node);
   if (voter == voters_.end()) return frames;
   std::ranges::move(frames, std::back_inserter(voter->waiting));
-  const bool may_wait = voter->is_spare && std::ranges::all_of(envelope.messages, brings_entries);
+  const bool may_wait = voter->is_spare && std::ranges::all_of(envelope.messages, brings_ordinary_entries);
   if (may_wait && now < voter->sent_at + kPeriod) return {};
   voter->sent_at = now;
   return std::exchange(voter->waiting, {});

@@ -4,6 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include "core/machine/store/operations.h"
+#include "core/node/command.h"
+#include "real/auth/policy.h"
+
 namespace pawl::real {
 namespace {
 
@@ -63,6 +67,20 @@ TEST_F(Thrifty, AQuestionForReadersDoesNotWait) {
 TEST_F(Thrifty, NorDoesTheAnswerToAForwardedRequest) {
   leave_node_3_behind();
   EXPECT_EQ(thrift_.pass({{3}, {node::ForwardedOutcome{}}}, {"answer"}, now_), (Frames{"b", "answer"}));
+}
+
+TEST_F(Thrifty, NorDoesTheAnnouncementOfChangedRights) {
+  leave_node_3_behind();
+  const auto delete_in = [&](std::string_view space) {
+    Command command;
+    command.requests = {
+        {{}, store::operation({store::DeleteKeyRequest{.space = std::string(space), .key = "k"}})}};
+    raft::AppendRequest request{};
+    request.entries.emplace_back().command = std::make_shared<Command>(std::move(command));
+    return thrift_.pass({{3}, {raft::Message(request)}}, {"deletion"}, now_);
+  };
+  EXPECT_EQ(delete_in("app"), Frames{});
+  EXPECT_EQ(delete_in(auth::kPolicySpace), (Frames{"b", "deletion", "deletion"}));
 }
 
 TEST_F(Thrifty, WhoOvertakesASlowFollowerIsNeededAndStaysSo) {
