@@ -3,7 +3,7 @@ pawl_library(pawl_cpp_client block_allocator.cc client.cc observer.cc operations
              internal/acquisition.cc internal/address_probe.cc internal/background_tasks.cc internal/credentials.cc
              internal/endpoints.cc internal/event_queue.cc internal/link.cc internal/lock_keeper.cc internal/method_call.cc
              internal/reporter.cc internal/rpc.cc internal/session.cc internal/transport.cc internal/watch_stream.cc
-             internal/host_name.cc internal/transaction_token.cc internal/write_buffer.cc
+             internal/host_name.cc internal/renewer.cc internal/transaction_token.cc internal/write_buffer.cc
              LIBS pawl_client pawl_wire gRPC::grpc++ absl::strings Threads::Threads)
 set_target_properties(pawl_cpp_client PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 

@@ -36,7 +36,7 @@ ScopedLock& ScopedLock::operator=(ScopedLock&& other) noexcept(false) {
 
 // NOLINTNEXTLINE(bugprone-exception-escape): the end of a scope has no other way to report an error.
 ScopedLock::~ScopedLock() noexcept(false) {
-  // A forked child has no renewal thread to join, and the lock is its parent's.
+  // A forked child has no renewal thread, and the lock is its parent's.
   if (holding_ && holding_->process != ::getpid()) std::ignore = holding_.release();
   if (!holding_) return;
   const bool was_held = holding_->is_held();

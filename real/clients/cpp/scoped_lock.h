@@ -46,7 +46,7 @@ class ScopedLock {
   /// Reads the clock, so it is also correct just after the process was paused.
   bool is_held() const;
   /// Stops when the lock was broken or only a sixth of the lease is left; on release, only if it had ended.
-  /// Its callbacks run on the renewal thread or the releasing one, and must not destroy the lock.
+  /// Its callbacks run on a thread of their own or the releasing one, and must not destroy the lock.
   std::stop_token lost() const;
   /// Changes the owner that other clients see, such as the address of an election's leader.
   ClientResult<void> proclaim(std::string owner, const CallOptions& options = {}) const;

@@ -8,7 +8,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <future>
 #include <thread>
+
+#include "real/clients/cpp/internal/acquisition.h"
 
 namespace pawl {
 namespace {
@@ -116,6 +119,21 @@ TEST_F(CppClient, AssignmentAndReleaseEndALock) {
   EXPECT_FALSE(lock.is_held());
   EXPECT_FALSE(lock.lost().stop_requested());
   EXPECT_TRUE(client.list_locks({"lock-"}).value().claims.empty());
+}
+
+TEST_F(CppClient, CallbackThatBlocksDelaysNoRenewal) {
+  ScopedLock kept = client.lock("kept", {.lease = 3s}).value();
+  ScopedLock broken = client.lock("broken", {.lease = 3s}).value();
+  std::promise<bool> has_lasted;
+  const std::stop_callback on_loss(broken.lost(), [&] {
+    std::this_thread::sleep_for(3s);
+    has_lasted.set_value(kept.is_held());
+  });
+  client::Transport other(client::Endpoints::create({.endpoints = endpoints}).value(), seconds(60),
+                          seconds(2));
+  client::release_lock(other, {.name = "broken", .token = broken.token()}, other.policy({})).value();
+  EXPECT_TRUE(has_lasted.get_future().get());
+  EXPECT_FALSE(broken.is_held());
 }
 
 TEST_F(CppClient, ForkedChildGetsNoIdsAndLeavesTheLock) {

@@ -45,13 +45,17 @@ BackgroundTasks::~BackgroundTasks() {
   }
 }
 
-void BackgroundTasks::add(Task task) {
+void BackgroundTasks::start() {
   std::call_once(started_, [this] {
     process_ = ::getpid();
     backlog_ = std::make_shared<Backlog>();
     worker_ = std::make_unique<std::jthread>(
         [backlog = backlog_](const std::stop_token& stop) { backlog->run(stop); });
   });
+}
+
+void BackgroundTasks::add(Task task) {
+  start();
   backlog_->add(std::move(task));
 }
 

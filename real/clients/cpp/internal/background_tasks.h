@@ -19,6 +19,8 @@ class BackgroundTasks {
   /// Stops the running task and drops the others.
   ~BackgroundTasks();
 
+  /// Starts the thread ahead of the first task.
+  void start();
   void add(Task task);
 
  private:

@@ -39,6 +39,7 @@ bool EventQueue::poll(Instant until) {
   void* tag = nullptr;
   bool ok = false;
   if (queue_.AsyncNext(&tag, &ok, deadline_at(until)) != grpc::CompletionQueue::GOT_EVENT) return false;
+  ++event_count_;
   static_cast<Completion*>(tag)->complete(ok);
   return true;
 }

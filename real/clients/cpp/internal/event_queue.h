@@ -4,6 +4,7 @@
 #include <grpcpp/alarm.h>
 #include <grpcpp/completion_queue.h>
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <stop_token>
@@ -38,10 +39,13 @@ class EventQueue {
 
   /// Completes one operation. False if none has ended by `until`.
   bool poll(Instant until);
+  /// How many operations poll() has completed.
+  std::uint64_t event_count() const { return event_count_; }
   grpc::CompletionQueue* get() { return &queue_; }
 
  private:
   grpc::CompletionQueue queue_;
+  std::uint64_t event_count_ = 0;
 };
 
 }  // namespace pawl::client

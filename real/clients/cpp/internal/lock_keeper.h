@@ -1,6 +1,5 @@
 #pragma once
-// Renews a lock on a thread of its own and signals its loss: the real host of core/client/held_lock.h. Its
-// instants are readings of the lease clock.
+// Has a lock renewed, signals its loss and releases it. Its instants are readings of the lease clock.
 
 #include <atomic>
 #include <cstdint>
@@ -8,7 +7,6 @@
 #include <stop_token>
 #include <thread>
 
-#include "core/client/held_lock.h"
 #include "real/clients/cpp/internal/acquisition.h"
 
 namespace pawl::client {
@@ -34,7 +32,7 @@ class LockKeeper {
   Instant held_until() const { return held_until_; }
   /// Reads the clock, so it is also correct just after the process was paused.
   bool is_held() const;
-  /// Its callbacks run on the renewal thread, or on the one whose release finds the lock ended.
+  /// Its callbacks run on a thread that starts for them, or on the one whose release finds the lock ended.
   std::stop_token lost() const { return lost_.get_token(); }
 
   /// Stops renewing, and releases the lock. Needs a thread-safe transport.
@@ -43,18 +41,21 @@ class LockKeeper {
   void leave();
 
  private:
-  void renew(HeldLock held, const std::stop_token& stop);
+  void stop_renewing();
+  void report_loss_elsewhere();
   void report_loss();
 
   std::shared_ptr<Transport> transport_;
   LockGrant grant_;
-  Duration margin_;
   std::atomic<Instant> held_until_;
+  std::atomic<bool> is_renewing_ = true;
+  bool has_left_ = false;
   std::atomic<bool> is_released_ = false;
   /// From then on, a fenced release does not prove a loss.
   std::atomic<bool> has_tried_release_ = false;
   std::stop_source lost_;
-  std::jthread renewer_;
+  std::jthread loss_reporter_;
+  std::shared_ptr<Renewer::Lease> lease_;
 };
 
 }  // namespace pawl::client

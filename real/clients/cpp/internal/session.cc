@@ -37,12 +37,14 @@ Options options_of(const Endpoints& endpoints, Routing routing, Duration attempt
 
 }  // namespace
 
-Session::Session(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration attempt_timeout)
+Session::Session(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration attempt_timeout,
+                 EventQueue* queue)
     : endpoints_(std::move(endpoints)),
       attempt_timeout_(attempt_timeout),
       seeded_choices_(routing == Routing::Leader ? std::make_unique<real::RandomChoices>() : nullptr),
       node_count_(endpoints_->size()),
-      client_(options_of(*endpoints_, routing, attempt_timeout)) {}
+      client_(options_of(*endpoints_, routing, attempt_timeout)),
+      queue_(queue != nullptr ? *queue : own_queue_.emplace()) {}
 
 Choices& Session::choices() { return seeded_choices_ ? *seeded_choices_ : SystemEntropy::of_this_thread(); }
 
@@ -81,6 +83,12 @@ void Session::turn(Instant until) {
     collect();
     wait_until = Instant{};
   }
+  if (real::read_monotonic() >= wake_at()) wake();
+  act();
+}
+
+void Session::advance() {
+  collect();
   if (real::read_monotonic() >= wake_at()) wake();
   act();
 }

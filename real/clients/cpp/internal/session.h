@@ -1,7 +1,7 @@
 #pragma once
 // The real host of core/client, for the library and for pawl's own programs. It sends the attempts that the
 // core decides on, and reports their results and the time. Belongs to one thread; nothing happens outside
-// turn(). Its instants are readings of the monotonic clock.
+// turn() and advance(). Its instants are readings of the monotonic clock.
 
 #include <cstdint>
 #include <functional>
@@ -30,7 +30,9 @@ enum class Routing : std::uint8_t {
 
 class Session : LinkEvents {
  public:
-  Session(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration attempt_timeout);
+  /// Sessions of one thread can share a `queue`, which must outlive them. See advance().
+  Session(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration attempt_timeout,
+          EventQueue* queue = nullptr);
   virtual ~Session() = default;
 
   /// Begins a call of a Leader session, which is batched with others. A later turn() calls `done`, exactly
@@ -43,6 +45,10 @@ class Session : LinkEvents {
 
   /// Does what is due, and waits until something has happened or `until` has come.
   void turn(Instant until);
+  /// Does what is due, for a thread that polls the queue itself. Call it after each event, and at wake_at().
+  void advance();
+  /// With thousands of calls their timers are late, by 100 ms at most.
+  Instant wake_at() const;
 
   /// A new idempotency key.
   std::string make_key();
@@ -79,8 +85,6 @@ class Session : LinkEvents {
   void collect();
   /// Tells the core of the nodes that a lookup has added.
   void adopt_nodes();
-  /// With thousands of calls their timers are late, by 100 ms at most.
-  Instant wake_at() const;
   void wake();
   /// The endpoint at a leader's address, as named by `source`, if it is usable. If not, starts to probe it.
   std::optional<NodeId> follow_hint(std::size_t source, const std::string& address);
@@ -93,7 +97,8 @@ class Session : LinkEvents {
   /// The core has been told of so many of the endpoints' nodes.
   std::size_t node_count_;
   Client client_;
-  EventQueue queue_;
+  std::optional<EventQueue> own_queue_;
+  EventQueue& queue_;
   std::map<std::size_t, Link> links_;
   std::optional<Carried> carried_;
   /// Endpoints that have failed or owe a response, and the time from which hints to them are not followed.

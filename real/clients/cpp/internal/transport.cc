@@ -10,6 +10,7 @@
 #include "core/wire/transactions.pb.h"
 #include "real/base/clock.h"
 #include "real/clients/cpp/internal/entropy.h"
+#include "real/clients/cpp/internal/exchange_messages.h"
 
 namespace pawl::client {
 namespace {
@@ -44,8 +45,7 @@ ClientResult<void> check_encoding(const Message& request) {
 }
 
 void wait_for_event(Session& session, Instant until, const RetryPolicy& policy, Instant began) {
-  // The session's clock does not run while the machine is suspended, so the lease clock is read regularly.
-  const Duration slice = milliseconds(policy.on_wait ? 100 : 250);
+  const Duration slice = policy.on_wait ? milliseconds(100) : kClockCheckInterval;
   {
     const EventQueue::Interrupt interrupt(session.queue(), policy.stop);
     session.turn(real::read_monotonic() + std::min(until - now(), slice));
@@ -137,16 +137,8 @@ ClientResult<machine::Answer> Transport::exchange(const Content& content, RetryP
     policy.attempt_timeout = policy.attempt_timeout + kLongPollMax;
   if (session_ != nullptr) return run_call(*session_, {.content = content}, nullptr, policy);
 
-  v1::ExchangeRequest request;
-  *request.add_calls() = wire::write_call(content, node::WhenNotLeader::Forward);
-  v1::ExchangeReply reply;
-  const auto decode = [&]() -> machine::Outcome {
-    auto read =
-        wire::read_answer(reply.answers().empty() ? v1::Answer::default_instance() : reply.answers(0));
-    if (!read) return std::unexpected(Error{ErrorCode::TimedOut, "the node's response cannot be decoded"});
-    return std::move(read->outcome);
-  };
-  return run({.content = content}, {kExchangeMethod, request, reply, decode}, policy);
+  ExchangeMessages messages(content);
+  return run({.content = content}, messages.method(), policy);
 }
 
 ClientResult<void> Transport::unary(const char* method, const Message& request, Message& reply,
@@ -168,13 +160,6 @@ ClientResult<machine::Answer> Transport::run(Call call, Method method, const Ret
   auto answer = run_call(session, std::move(call), &carrier, policy);
   if (!answer) loss_witnesses_.note(answer.error(), policy.guard, policy.stop);
   return answer;
-}
-
-void Transport::pause(Instant until, const std::stop_token& stop) {
-  if (session_ == nullptr) return sleep_until(until, stop);
-  // The session may be verifying a leader's address.
-  const RetryPolicy waiting = policy({.stop = stop});
-  while (!stop.stop_requested() && now() < until) wait_for_event(*session_, until, waiting, now());
 }
 
 void Transport::clean_up(Cleanup cleanup, Duration useful_for) {

@@ -10,6 +10,7 @@
 #include "real/clients/cpp/internal/background_tasks.h"
 #include "real/clients/cpp/internal/errors.h"
 #include "real/clients/cpp/internal/loss_witnesses.h"
+#include "real/clients/cpp/internal/renewer.h"
 #include "real/clients/cpp/internal/session.h"
 #include "real/clients/cpp/internal/waiting.h"
 #include "real/clients/cpp/options.h"
@@ -62,6 +63,8 @@ class Transport {
 
   const std::shared_ptr<Endpoints>& endpoints() const { return endpoints_; }
   LossWitnesses& loss_witnesses() { return loss_witnesses_; }
+  /// Its calls never use the session of this transport.
+  Renewer& renewer() { return renewer_; }
   /// For a call that begins now.
   RetryPolicy policy(const CallOptions& options) const;
 
@@ -82,9 +85,6 @@ class Transport {
   ClientResult<void> unary(const char* method, const Message& request, Message& reply,
                            const RetryPolicy& policy);
 
-  /// Waits between calls.
-  void pause(Instant until, const std::stop_token& stop);
-
   /// Returns false if it must be tried again.
   using Cleanup = std::function<bool(Transport&, const RetryPolicy&)>;
   /// Tries for two seconds, which the caller cannot cancel. After that it continues in the background, for
@@ -102,6 +102,7 @@ class Transport {
   Duration attempt_timeout_;
   std::atomic<Duration> clock_offset_{};
   LossWitnesses loss_witnesses_;
+  Renewer renewer_{endpoints_, attempt_timeout_};
   BackgroundTasks background_;
 };
 

@@ -19,14 +19,15 @@ inline Duration duration_of(std::chrono::milliseconds value) {
 
 inline Instant now() { return real::read_lease_clock(); }
 
+/// Timers do not run while the machine is suspended, so a wait reads the clock again this often.
+inline constexpr Duration kClockCheckInterval = milliseconds(250);
+
 inline void sleep_until(Instant until, const std::stop_token& stop) {
-  // Timers do not run while the machine is suspended, so the clock is read again regularly.
-  constexpr Duration kSlice = milliseconds(250);
   std::mutex mutex;
   std::condition_variable_any stopped;
   std::unique_lock lock(mutex);
   while (!stop.stop_requested() && now() < until)
-    stopped.wait_for(lock, stop, std::chrono::nanoseconds(std::min(until - now(), kSlice).ns),
+    stopped.wait_for(lock, stop, std::chrono::nanoseconds(std::min(until - now(), kClockCheckInterval).ns),
                      [] { return false; });
 }
 
