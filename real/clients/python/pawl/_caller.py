@@ -1,8 +1,7 @@
 """The retry loop."""
 
 import asyncio
-import secrets
-import uuid
+import os
 from collections.abc import Coroutine
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
@@ -30,7 +29,9 @@ _CLOCK_SCRIPT = "local now = redis.call('time') return now[1] * 1000 + math.floo
 
 
 def _key_at(time_ms: int) -> str:
-    return str(uuid.UUID(int=time_ms << 80 | 7 << 76 | secrets.randbits(12) << 64 | 2 << 62 | secrets.randbits(62)))
+    time, random = f"{time_ms:012x}", os.urandom(10).hex()
+    variant = "89ab"[int(random[3], 16) % 4]
+    return f"{time[:8]}-{time[8:]}-7{random[:3]}-{variant}{random[4:7]}-{random[7:19]}"
 
 
 def new_idempotency_key() -> str:
@@ -135,9 +136,9 @@ class Caller:
             await asyncio.wait(tasks)
         self.transport.disconnect()
 
-    def call_blocking(self, operation: Operation[T], run: Runner) -> T:
+    def call_blocking(self, operation: Operation[T], run: Runner, deadline: Deadline | None = None) -> T:
         """While all is well, this thread makes the first attempt itself. A write needs a keyed() caller."""
-        connection, deadline = self.transport.steady_connection(), self.deadline()
+        connection, deadline = self.transport.steady_connection(), deadline or self.deadline()
         if connection is None or self.cancel or deadline.over or not can_block() or run.obstacle():
             return run(self.call(operation, deadline))
         request, key = self._prepare(operation, keyed=True)

@@ -209,13 +209,14 @@ class Client(_Options, Calls):
         """Runs `function`, commits, and returns its result. A conflict runs it again; an exception rolls back."""
         if inspect.iscoroutinefunction(function):
             raise TypeError("an async function needs AsyncClient.transaction")
-        runs = _transaction.runs(self._caller)
+        runs = _transaction.runs(self._caller, self._run)
         while True:
             transaction = next(runs)
+            blocking = Transaction(transaction)
             try:
-                self._run(transaction._begin())
-                result = function(Transaction(transaction, self._run))
-                self._run(transaction._commit())
+                blocking._run(transaction._begin())
+                result = function(blocking)
+                blocking._run(transaction._commit())
                 return result
             except BaseException as cause:
                 if not self._run(transaction._abort(cause)):

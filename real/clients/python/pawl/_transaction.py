@@ -2,7 +2,9 @@
 
 import asyncio
 import contextlib
-from collections.abc import Iterable, Iterator
+import functools
+import threading
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
 from typing import Any, TypeVar
 
 from . import _wire
@@ -17,13 +19,15 @@ from ._write_buffer import WriteBuffer
 from .errors import ConflictError, PawlError, _typed
 
 T = TypeVar("T")
+Send = Callable[[Operation[Any], Deadline], Awaitable[Any]]
 
 
 class AsyncTransaction(AsyncSteps):
     """Reads one snapshot, and buffers writes until the commit. It cannot commit once a write has failed."""
 
-    def __init__(self, caller: Caller, deadline: Deadline, retry: str) -> None:
+    def __init__(self, caller: Caller, deadline: Deadline, retry: str, send: Send) -> None:
         self._caller = caller
+        self._send_request = send
         self._deadline = deadline
         self._token = Token(self._call, retry)
         self._has_pins = bool(retry)
@@ -93,7 +97,7 @@ class AsyncTransaction(AsyncSteps):
 
     async def _call(self, method: str, **fields: Any) -> Any:
         try:
-            return await self._caller.call(raw(f"Transactions/{method}", **fields), self._deadline)
+            return await self._send_request(raw(f"Transactions/{method}", **fields), self._deadline)
         except ConflictError as conflict:
             self._conflict = conflict
             raise
@@ -131,9 +135,19 @@ class AsyncTransaction(AsyncSteps):
 class Transaction(Steps):
     """Reads one snapshot, and buffers writes until the commit. It cannot commit once a write has failed."""
 
-    def __init__(self, transaction: AsyncTransaction, run: Runner) -> None:
+    def __init__(self, transaction: AsyncTransaction) -> None:
+        """The requests of `transaction` block, so that its coroutines never wait for an event loop."""
         self._transaction = transaction
-        self._run = run
+        self._turn = threading.RLock()
+
+    def _run(self, work: Coroutine[Any, Any, T]) -> T:
+        with contextlib.closing(work), self._turn:
+            try:
+                work.send(None)
+            except StopIteration as end:
+                result: T = end.value
+                return result
+        raise RuntimeError("a signal handler cannot use the transaction that it has interrupted")
 
     def _building(self) -> contextlib.AbstractContextManager[None]:
         return self._transaction._building()
@@ -146,10 +160,17 @@ class Transaction(Steps):
         return self._run(self._transaction.execute_batch(list(operations)))
 
 
-def runs(caller: Caller) -> Iterator[AsyncTransaction]:
-    """The runs of one transaction. They share a deadline and an idempotency key."""
+async def _send_blocking(caller: Caller, run: Runner, operation: Operation[T], deadline: Deadline) -> T:
+    return caller.call_blocking(operation, run, deadline)
+
+
+def runs(caller: Caller, run: Runner | None = None) -> Iterator[AsyncTransaction]:
+    """The runs of one transaction. They share a deadline and an idempotency key. With `run`, their requests block."""
     caller, deadline, retry = caller.keyed(), caller.deadline(), ""
+    send: Send = caller.call
+    if run:
+        send = functools.partial(_send_blocking, caller, run)
     while True:
-        transaction = AsyncTransaction(caller, deadline, retry)
+        transaction = AsyncTransaction(caller, deadline, retry, send)
         yield transaction
         retry = transaction._token.whole

@@ -6,7 +6,8 @@ A private descriptor pool is tied to no protoc release, and cannot clash with an
 import dataclasses
 import functools
 import importlib.resources
-from collections.abc import MutableSequence
+import operator
+from collections.abc import Callable, MutableSequence
 from typing import Any, TypeVar
 
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
@@ -16,6 +17,8 @@ from .results import Entry, Guard, PartitionState, StreamRecord, StreamSettings
 T = TypeVar("T")
 _NESTED: dict[str, type] = {"KeyValue": Entry, "Guard": Guard, "PartitionState": PartitionState,
                             "StreamRecord": StreamRecord, "StreamSettings": StreamSettings}
+# By result class and message class.
+_readers: dict[tuple[type, type], list[Callable[[Any], Any]]] = {}
 _BYTES, _STRING = descriptor_pb2.FieldDescriptorProto.TYPE_BYTES, descriptor_pb2.FieldDescriptorProto.TYPE_STRING
 _POOL = descriptor_pool.DescriptorPool()
 _DESCRIPTORS = importlib.resources.files("pawl").joinpath("api.binpb").read_bytes()
@@ -39,39 +42,57 @@ def method_classes(method: str) -> tuple[Any, Any]:
     return message_class(found.input_type.name), message_class(found.output_type.name)
 
 
+@functools.cache
+def _fields_by_rule(kind: Any) -> tuple[frozenset[str], frozenset[str]]:
+    """The names of a message's bytes fields, and of those that take no None."""
+    fields = kind.DESCRIPTOR.fields
+    return (frozenset(it.name for it in fields if it.type == _BYTES),
+            frozenset(it.name for it in fields if it.type in (_BYTES, _STRING) and it.containing_oneof is None))
+
+
 def build(kind: Any, **fields: Any) -> Any:
     """Makes a message. None leaves an optional field unset, and text for a bytes field is encoded as UTF-8."""
+    binary, required = _fields_by_rule(kind)
+    given: dict[str, Any] = {}
     for name, value in fields.items():
-        field = kind.DESCRIPTOR.fields_by_name[name]
-        if value is None and field.type in (_BYTES, _STRING) and field.containing_oneof is None:
-            raise TypeError(f"{name} must not be None")
-        if isinstance(value, str) and field.type == _BYTES:
-            fields[name] = value.encode()
-        elif isinstance(value, Guard):
-            fields[name] = dataclasses.asdict(value)
-    return kind(**fields)
+        if value is None:
+            if name in required:
+                raise TypeError(f"{name} must not be None")
+        elif name in binary and isinstance(value, str):
+            given[name] = value.encode()
+        else:
+            given[name] = dataclasses.asdict(value) if isinstance(value, Guard) else value
+    return kind(**given)
+
+
+@functools.cache
+def _step_field(request_name: str) -> str:
+    for field in message_class("Step").DESCRIPTOR.fields:
+        if field.message_type.name == request_name:
+            return str(field.name)
+    raise ValueError(f"{request_name} cannot be a step of a transaction")
 
 
 def step(request: Any) -> Any:
     """Wraps a request as a step of a transaction."""
-    kind = message_class("Step")
-    for field in kind.DESCRIPTOR.fields:
-        if field.message_type.name == request.DESCRIPTOR.name:
-            return kind(**{field.name: request})
-    raise ValueError(f"{request.DESCRIPTOR.name} cannot be a step of a transaction")
+    return message_class("Step")(**{_step_field(request.DESCRIPTOR.name): request})
 
 
-def read(message: Any, name: str) -> Any:
-    """One field as a plain value; None if it is optional and unset."""
-    field, value = message.DESCRIPTOR.fields_by_name[name], getattr(message, name)
+def _reader(message: Any, name: str) -> Callable[[Any], Any]:
+    """Reads one field of such messages as a plain value; None if it is optional and unset."""
+    field, get = message.DESCRIPTOR.fields_by_name[name], operator.attrgetter(name)
+    if field.message_type is None and field.containing_oneof is None:
+        return get
     if field.message_type is None:
-        return value if field.containing_oneof is None or message.HasField(name) else None
+        return lambda it: get(it) if it.HasField(name) else None
     kind = _NESTED[field.message_type.name]
-    if isinstance(value, MutableSequence):
-        return [convert(kind, item) for item in value]
-    return convert(kind, value) if message.HasField(name) else None
+    if isinstance(get(message), MutableSequence):
+        return lambda it: [convert(kind, item) for item in get(it)]
+    return lambda it: convert(kind, get(it)) if it.HasField(name) else None
 
 
 def convert(kind: type[T], message: Any) -> T:
     """Fills a result class from the message's fields of the same names."""
-    return kind(*[read(message, name) for name in kind.__annotations__])
+    if not (readers := _readers.get((kind, type(message)))):
+        readers = _readers[kind, type(message)] = [_reader(message, name) for name in kind.__annotations__]
+    return kind(*[read(message) for read in readers])
