@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -118,6 +120,23 @@ public final class ApiTest {
         assertTrue(started < 15, started + " threads");
         waits.forEach(it -> it.cancel(true));
         locks.forEach(PawlLock::close);
+    }
+
+    @Test
+    void attemptsThatTimeOutCloseTheirConnectionsAndStartNoThreads() throws IOException {
+        try (var silent = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
+             var pawl = PawlClient.connect("127.0.0.1:" + silent.getLocalPort())) {
+            long started = ManagementFactory.getThreadMXBean().getTotalStartedThreadCount();
+            for (int i = 0; i < 30; i++) {
+                assertFails(ErrorCode.TIMED_OUT, () -> pawl.withTimeout(Duration.ofMillis(50)).get("a"));
+            }
+            started = ManagementFactory.getThreadMXBean().getTotalStartedThreadCount() - started;
+            assertTrue(started < 10, started + " threads");
+            try (var first = silent.accept()) {
+                first.setSoTimeout(60_000);
+                first.getInputStream().readAllBytes();
+            }
+        }
     }
 
     @Test

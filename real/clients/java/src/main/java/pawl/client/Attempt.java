@@ -82,12 +82,13 @@ final class Attempt {
         });
         // The JDK would complete its future on the common pool, which on two processors starts a thread for each task.
         // It skips that for a future that is already complete, so this completes it before the JDK sees the body end.
+        // Cancelling that future itself would fail the request first. Any future derived from it can cancel too.
         response.whenComplete((whole, failure) -> {
+            sent.complete(null);
             if (failure == null) {
-                sent.complete(null);
                 end.complete(null);
             } else {
-                sent.cancel(true);
+                sent.newIncompleteFuture().cancel(true);
                 end.completeExceptionally(failure);
             }
         });
@@ -95,7 +96,7 @@ final class Attempt {
 
     private BodySubscriber<byte[]> bodyOf(HttpResponse.ResponseInfo head) {
         BodySubscriber<byte[]> body = events != null && head.statusCode() == 200
-            ? BodySubscribers.fromLineSubscriber(events, it -> new byte[0], StandardCharsets.UTF_8, null)
+            ? BodySubscribers.fromSubscriber(events, it -> new byte[0])
             : BodySubscribers.ofByteArray();
         body.getBody().whenComplete((bytes, failure) -> {
             if (failure == null) {

@@ -2,17 +2,33 @@ package pawl.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 
-/** Reads a node's server-sent events, each of which has one line of JSON. It reads one ahead of take(). */
-final class EventStream implements Flow.Subscriber<String> {
+/**
+ * Reads a node's server-sent events, each of which has one line of JSON. It reads only while it has none to take. It
+ * finds the lines itself, because the JDK would take time that grows with the square of their length.
+ */
+final class EventStream implements Flow.Subscriber<List<ByteBuffer>> {
+    private static final byte[] DATA = "data: ".getBytes(StandardCharsets.UTF_8);
+    private static final byte[] ERROR = "event: error".getBytes(StandardCharsets.UTF_8);
+
+    private record DataLine(byte[] bytes, boolean isError) {}
+
     private final Nodes.Target target;
     private final CompletableFuture<?> response;
-    private Flow.Subscription lines;
+    private final Queue<DataLine> unread = new ArrayDeque<>();
+    private ByteArrayOutputStream line = new ByteArrayOutputStream();
+    private Flow.Subscription body;
     private boolean isError;
-    private String data;
     private boolean hasEnded;
     private Signal arrived = new Signal();
 
@@ -33,35 +49,35 @@ final class EventStream implements Flow.Subscriber<String> {
     }
 
     synchronized boolean hasEvent() {
-        return data != null;
+        return !unread.isEmpty();
     }
 
     /** Requires that {@link #arrived()} has fired. */
     Attempt.Result take() {
-        String text;
-        boolean isRefusal;
-        Flow.Subscription source;
+        DataLine data;
+        Flow.Subscription source = null;
         synchronized (this) {
-            text = data;
-            isRefusal = isError;
-            source = lines;
-            data = null;
-            if (!hasEnded) {
+            data = unread.poll();
+            if (unread.isEmpty() && !hasEnded) {
                 arrived = new Signal();
+                source = body;
             }
         }
-        if (text == null) {
+        if (data == null) {
             return Attempt.Result.unanswered(Attempt.connectionFailure(target, "the stream has ended", null));
         }
-        source.request(1);
+        if (source != null) {
+            source.request(1);
+        }
         try {
-            JsonNode event = Attempt.JSON.readTree(text);
+            JsonNode event = Attempt.JSON.readTree(data.bytes, DATA.length, data.bytes.length - DATA.length);
+            boolean isRefusal = data.isError;
             PawlException refusal = isRefusal ? PawlException.parse(event) : null;
             if (refusal != null || !isRefusal && event.isObject()) {
                 return new Attempt.Result(isRefusal ? null : (ObjectNode) event, refusal, true, true);
             }
-        } catch (IOException cutShort) {
-            // The connection has ended within the line.
+        } catch (IOException notJson) {
+            // It is reported below.
         }
         return Attempt.Result.unanswered(Attempt.connectionFailure(target, "an event is malformed", null));
     }
@@ -69,7 +85,7 @@ final class EventStream implements Flow.Subscriber<String> {
     void close() {
         Flow.Subscription source;
         synchronized (this) {
-            source = lines;
+            source = body;
         }
         source.cancel();
         response.cancel(true);
@@ -83,24 +99,49 @@ final class EventStream implements Flow.Subscriber<String> {
     @Override
     public void onSubscribe(Flow.Subscription subscription) {
         synchronized (this) {
-            lines = subscription;
+            body = subscription;
         }
         subscription.request(1);
     }
 
     @Override
-    public void onNext(String line) {
+    public void onNext(List<ByteBuffer> buffers) {
         Flow.Subscription source;
         synchronized (this) {
-            if (line.startsWith("data: ")) {
-                data = line.substring("data: ".length());
+            buffers.forEach(this::split);
+            if (!unread.isEmpty()) {
                 arrived.fire();
                 return;
             }
-            isError |= line.equals("event: error");
-            source = lines;
+            source = body;
         }
         source.request(1);
+    }
+
+    private void split(ByteBuffer buffer) {
+        var bytes = new byte[buffer.remaining()];
+        buffer.get(bytes);
+        int start = 0;
+        for (int at = 0; at < bytes.length; at++) {
+            if (bytes[at] == '\n') {
+                line.write(bytes, start, at - start);
+                endLine(line.toByteArray());
+                start = at + 1;
+            }
+        }
+        line.write(bytes, start, bytes.length - start);
+    }
+
+    private void endLine(byte[] bytes) {
+        line = new ByteArrayOutputStream();
+        isError |= startsWith(bytes, ERROR);
+        if (startsWith(bytes, DATA)) {
+            unread.add(new DataLine(bytes, isError));
+        }
+    }
+
+    private static boolean startsWith(byte[] bytes, byte[] prefix) {
+        return Arrays.equals(bytes, 0, Math.min(bytes.length, prefix.length), prefix, 0, prefix.length);
     }
 
     @Override

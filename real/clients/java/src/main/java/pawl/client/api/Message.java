@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -108,10 +109,11 @@ public abstract class Message {
 
     static Bytes toBytes(JsonNode node) {
         try {
-            byte[] content = node.binaryValue();
+            // The JDK's decoder is several times as fast as Jackson's.
+            byte[] content = node.isTextual() ? Base64.getDecoder().decode(node.textValue()) : node.binaryValue();
             return content == null ? Bytes.EMPTY : Bytes.of(content);
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (IOException | IllegalArgumentException malformed) {
+            throw new UncheckedIOException(new IOException("a field is not base64", malformed));
         }
     }
 
