@@ -33,6 +33,7 @@ from transaction_cases import Transactions
 CASES = (Outages, Contract, Scopes, Processes, Recipes, Watches, Locks, Secured, Retries, Transactions, Keys, Sequences)
 # The CLI has only the contract and scopes, and C++ has no recipes.
 KINDS = {"cli": {Contract, Scopes}, "cpp": set(CASES) - {Recipes}}
+ALSO_FOR_CLI = {"test_transaction_costs_its_size"}
 # The cases that a library or its driver does not support. They are reported as skipped.
 UNSUPPORTED = {
     # .NET cannot send HTTP/2 through a proxy without TLS.
@@ -92,7 +93,8 @@ def run(options, directory, cleanup):
     together, alone, skipped = [], [], 0
     for (kind, method), driver in itertools.product(options.cases, drivers):
         applies_to = getattr(getattr(kind, method), "applies_to", bool)
-        if kind not in KINDS.get(driver.language, CASES) or not applies_to(driver.language):
+        is_included = kind in KINDS.get(driver.language, CASES) or method in ALSO_FOR_CLI
+        if not is_included or not applies_to(driver.language):
             continue
         if (name := method.removeprefix("test_")) in UNSUPPORTED.get(driver.language, ()):
             print(f"skipped {driver.language}.{name}: not supported", flush=True)

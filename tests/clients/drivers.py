@@ -31,8 +31,8 @@ def wait_for(condition, otherwise, interval=0.05):
         time.sleep(interval)
 
 
-def add_arguments(parser):
-    parser.add_argument("languages", nargs="+", choices=LANGUAGES)
+def add_arguments(parser, languages=LANGUAGES):
+    parser.add_argument("languages", nargs="+", choices=languages)
     parser.add_argument("--bin", type=pathlib.Path, default=HERE.parents[1] / "build/release/bin",
                         help="directory of the programs")
     parser.add_argument("--ports", type=int, nargs=2, metavar=("FIRST", "END"),
@@ -86,15 +86,15 @@ class Call(concurrent.futures.Future):
 
 
 class Driver:
-    """One driver process. Any thread may use it."""
+    """One driver process, by default that of the language's library. Any thread may use it."""
 
-    def __init__(self, language, programs, variables=None, wrapper=()):
+    def __init__(self, language, programs, variables=None, wrapper=(), command=None):
         self.language, self.programs = language, programs
         self.log = []
         self.ids = itertools.count(1)
         self.calls = {}
         self.writing = threading.Lock()
-        self.process = subprocess.Popen([*wrapper, *command_of(language, programs)], stdin=subprocess.PIPE,
+        self.process = subprocess.Popen([*wrapper, *(command or command_of(language, programs))], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, encoding="utf-8", start_new_session=True,
                                         env=ENVIRONMENT | (variables or {}))
         threading.Thread(target=self.read_responses, daemon=True).start()

@@ -55,13 +55,14 @@ async def read_http2(reader):
 class Proxy:
     """`faults` yields a Fault or None for each response. `dropped` counts the responses that were lost that way.
 
-    `accepted` has the time and target of each connection, and `requests` all bytes that the client sent.
+    `accepted` has the time and target of each connection, `requests` all bytes that the client sent, and
+    `response_bytes` the size of all that it received.
     """
 
     def __init__(self, network, targets, hosts=None):
         self.network, self.targets = network, targets
         self.faults = iter(())
-        self.dropped = 0
+        self.dropped = self.response_bytes = 0
         self.silent = set()
         self.rejects = False
         self.accepted, self.requests = [], bytearray()
@@ -140,6 +141,7 @@ class Proxy:
             self.dropped += fault is not None
             match fault:
                 case None:
+                    self.response_bytes += len(data)
                     to_client.write(data)
                     await to_client.drain()
                 case Fault.SILENCE:

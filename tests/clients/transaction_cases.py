@@ -42,13 +42,14 @@ class Transactions(Case):
         self.assertEqual([self.client("get", key=it)["value"] for it in (source, target)], ["-1", "1"])
 
     def test_transaction_costs_its_size(self):
-        sizes = []
+        costs = []
         for count in 20, 80:
             proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
             steps, values = self.updates(count)
             self.assertEqual(client("steps", steps=steps)["values"], values)
-            sizes.append(len(proxy.requests))
-        self.assertLess(sizes[1], 5 * sizes[0])
+            costs.append({"bytes sent": len(proxy.requests), "bytes received": proxy.response_bytes})
+        for what, small in costs[0].items():
+            self.assertLess(costs[1][what], 5 * small, what)
 
     def test_large_transaction_goes_on_at_other_nodes(self):
         proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)

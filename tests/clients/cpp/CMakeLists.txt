@@ -1,11 +1,11 @@
 # The C++ client: its conformance driver, its own tests, and the guide's examples on the installed package.
 find_package(GTest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-pawl_library(pawl_client_drain drain.cc LIBS pawl_cpp_client)
-pawl_program(pawl-client-driver driver.cc LIBS pawl_sanitizer pawl_client_drain nlohmann_json::nlohmann_json)
+# The driver is optimised, because the benchmarks measure it.
+pawl_program(pawl-client-driver driver.cc LIBS pawl_sanitizer pawl_cpp_client nlohmann_json::nlohmann_json)
 pawl_program(cpp_client_test client_test.cc LIBS pawl_sanitizer pawl_cpp_client GTest::gtest_main)
 pawl_program(cpp_tls_client tls_client.cc LIBS pawl_sanitizer pawl_cpp_client)
-pawl_cold(pawl-client-driver cpp_client_test cpp_tls_client)
+pawl_cold(cpp_client_test cpp_tls_client)
 
 function(cpp_client_script name label argument)
   add_test(NAME cpp_${name} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${argument})

@@ -12,7 +12,6 @@
 #include <thread>
 
 #include "real/clients/cpp/client.h"
-#include "tests/clients/cpp/drain.h"
 
 namespace pawl {
 namespace {
@@ -138,7 +137,7 @@ class Handler {
   Json run(const std::string& op) {
     if (op == "next") return number_reply(client_.next(name_, options_).value());
     if (op == "current") return number_reply(client_.get_sequence(name_, options_).value().current);
-    if (op == "drain") return number_reply(drain_ids(*allocator(), in_.at("count")));
+    if (op == "drain") return drain();
     if (op == "scope") return scope();
     if (op == "increment" && !in_.contains("delta"))
       return {{"value", client_.call(store::IncrementKeyRequest{.key = key_}, options_).value().number}};
@@ -192,6 +191,13 @@ class Handler {
     for (int left = in_.at("count"); left > 0; --left)
       values.push_back(to_string(allocator()->next(options_).value()));
     return {{"values", values}};
+  }
+
+  Json drain() {
+    const auto ids = allocator();
+    std::int64_t last = 0;
+    for (std::int64_t left = in_.at("count"); left > 0; --left) last = ids->next().value();
+    return number_reply(last);
   }
 
   Json get() {
@@ -368,9 +374,13 @@ class Handler {
                                .ephemeral = in_.value("ephemeral", false)},
                               options_)
                        .value();
-    while (true) {
+    for (int left = in_.value("count", 0);;) {
       const auto events = watcher.next({.stop = options_.stop}).value();
       for (const store::Event& event : events) {
+        if (left > 0) {
+          if (--left == 0) return {{"value", event.entry->key}};
+          continue;
+        }
         const Json change{{"key", event.entry->key},
                           {"value", event.deleted ? Json() : Json(event.entry->value.view())},
                           {"revision", to_string(event.entry->revision)}};

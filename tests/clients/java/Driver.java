@@ -183,7 +183,6 @@ public final class Driver {
             case "lead" -> client.lead(lockOptions(), this::leadUntil);
             case "scope" -> scope();
             case "mirror" -> mirror();
-            case "watch" -> watch();
             case "observe" -> client.observe(name).forEach(leader -> event(
                 "owner", leader.map(it -> it.getOwner()).orElse(null),
                 "token", leader.map(it -> Long.toString(it.getToken())).orElse(null)));
@@ -219,6 +218,7 @@ public final class Driver {
             case "transfer" -> transfer();
             case "steps" -> object("values", client.transaction(this::steps));
             case "script" -> script();
+            case "watch" -> watch();
             case "lock" -> lock();
             case "unlock" -> {
                 try {
@@ -419,14 +419,19 @@ public final class Driver {
         event("items", copy.values().stream().map(Driver::item).toList());
     }
 
-    private void watch() {
+    private Object watch() {
         var keys = new WatchRequest().setPrefix(text("prefix")).setFromRevision(number("after") + 1)
             .setEphemeral(request.path("ephemeral").asBoolean());
         given("key", keys::setKey);
+        long left = number("count");
         try (Watcher watcher = client.watch(keys)) {
             for (var change : watcher) {
                 KeyValue entry = change.getEntry();
-                if (change.getLost()) {
+                if (left > 0) {
+                    if (--left == 0) {
+                        return value(entry.getKey());
+                    }
+                } else if (change.getLost()) {
                     event("lost", true);
                 } else {
                     event("key", entry.getKey().toString(), "revision", Long.toString(entry.getRevision()),
@@ -434,6 +439,7 @@ public final class Driver {
                 }
             }
         }
+        return object();
     }
 
     /** The library returns an empty Optional. */

@@ -19,7 +19,8 @@ ASYNC = "--asyncio" in sys.argv
 clients, endpoints, allocators, locks, cancels, tasks = {}, {}, {}, {}, {}, set()
 output = threading.Lock()
 # Without a CancelToken, the blocking client makes their first attempt on the calling thread.
-PLAIN_CALLS = {"create", "next", "reserve", "current", "get", "set", "delete", "increment", "scan", "swap", "script"}
+PLAIN_CALLS = {"create", "next", "reserve", "current", "get", "set", "delete", "increment", "scan", "swap", "script",
+               "transfer", "steps", "ignore_error"}
 
 
 def write(message):
@@ -261,8 +262,13 @@ async def report_loss(lock, request):
 async def watch(client, request):
     changes = client.watch(request.get("key"), prefix=request["prefix"], from_revision=int(request["after"]) + 1,
                            ephemeral=request.get("ephemeral", False))
+    left = request.get("count", 0)
     try:
         async for event in each(changes):
+            if left:
+                if not (left := left - 1):
+                    return {"value": text(event.entry.key)}
+                continue
             change = {"key": text(event.entry.key), "revision": text(event.entry.revision),
                       "value": None if event.deleted else text(event.entry.value)}
             send(request, event={"lost": True} if event.lost else change)
@@ -270,16 +276,19 @@ async def watch(client, request):
         await call(changes.close)
 
 
-async def perform(request, cancel):
-    if request["op"] == "connect":
-        return connect(request)
-    guard, under, session = (locks[request[it]].guard if it in request else None
-                             for it in ("guard", "under", "session"))
+def client_for(request, cancel):
+    guard, under = (locks[request[it]].guard if it in request else None for it in ("guard", "under"))
     if request["op"] in PLAIN_CALLS and not request.get("cancellable"):
         cancel = None
-    client = clients[request["client"]].with_options(
+    return clients[request["client"]].with_options(
         timeout=request["timeout_ms"] / 1000 if "timeout_ms" in request else None,
         idempotency_key=request.get("idempotency_key"), guard=guard or under, cancel=cancel)
+
+
+async def perform(request, cancel, client=None):
+    if request["op"] == "connect":
+        return connect(request)
+    client = client or client_for(request, cancel)
     name, key = request.get("name"), request.get("key")
     match request["op"]:
         case "close":
@@ -306,6 +315,7 @@ async def perform(request, cancel):
             return {"value": entry and text(entry.value), "revision": text(entry.revision if entry else 0)}
         case "set":
             ttl = request["ttl_ms"] / 1000 if "ttl_ms" in request else None
+            session = locks[request["session"]].guard if "session" in request else None
             written = await call(client.set, key, request["value"], session=session, ttl=ttl)
             return {"revision": text(written.revision)}
         case "delete":
@@ -334,7 +344,8 @@ async def perform(request, cancel):
             lock = client.lock(name, lease=request["lease_ms"] / 1000, wait=request["wait_ms"] / 1000,
                                owner=request.get("owner", ""), in_memory=request.get("in_memory", False))
             locks[request["handle"]] = await call(lock.acquire)
-            spawn(report_loss(lock, request))
+            if not request.get("unobserved"):
+                spawn(report_loss(lock, request))
             return {"token": text(lock.token)}
         case "unlock":
             await call(locks[request["handle"]].release)
@@ -352,15 +363,16 @@ async def perform(request, cancel):
         case "observe":
             await observe(client, request)
         case "watch":
-            await watch(client, request)
+            return await watch(client, request)
         case unknown:
             raise NotImplementedError(unknown)
 
 
 async def repeat(request):
     """It cannot be cancelled, like most calls of an application."""
+    client = client_for(request, None)
     for _ in range(request["repeat"]):
-        result = await perform(request, None)
+        result = await perform(request, None, client)
     return result
 
 

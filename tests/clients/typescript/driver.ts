@@ -216,12 +216,16 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
       write({ id, event: { owner: leader?.owner ?? null, token: leader?.token ?? null } });
     }
   },
-  async watch(pawl, { id, key, prefix, after, ephemeral }, options) {
+  async watch(pawl, { id, key, prefix, after, ephemeral, count }, options) {
     const watch = await pawl.keys.watch({ ...options, key, prefix, ephemeral, fromRevision: BigInt(after) + 1n });
+    let seen = 0;
     for await (const { entry, deleted, lost } of watch) {
+      if (++seen === count) return { value: entry?.key };
+      if (seen < count) continue;
       const change = { key: entry?.key, value: deleted ? null : entry?.value, revision: entry?.revision };
       write({ id, event: lost ? { lost } : change });
     }
+    return {};
   },
 };
 

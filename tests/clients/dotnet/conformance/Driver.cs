@@ -150,9 +150,12 @@ internal sealed class Command(JsonNode request)
             case "watch":
                 var watch = new WatchKeys { Prefix = Text("prefix"), FromRevision = (ulong)Number("after") + 1 };
                 if (Optional("key") is { } only) watch = watch with { Key = only };
+                var (seen, count) = (0, Number("count"));
                 await foreach (var change in Client.Watch(watch with { Ephemeral = Flag("ephemeral") }, Options, cancel))
                 {
                     var (deleted, (key, value, revision, _), _) = change;
+                    if (++seen == count) return new { value = $"{key}" };
+                    if (seen < count) continue;
                     if (change.Lost) Event(new { lost = true });
                     else Event(new { key = $"{key}", value = deleted ? null : $"{value}", revision = $"{revision}" });
                 }

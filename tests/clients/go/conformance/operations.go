@@ -116,7 +116,7 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 	case "proclaim":
 		return object{}, load[*pawl.Lock](&locks, r.Handle).Proclaim(ctx, r.Owner)
 	case "watch":
-		return object{}, r.watch(ctx, c)
+		return r.watch(ctx, c)
 	case "observe":
 		return object{}, r.observe(ctx, c)
 	}
@@ -327,14 +327,19 @@ func (r *request) mirror(ctx context.Context, c *pawl.Client) error {
 	return changes.Err()
 }
 
-func (r *request) watch(ctx context.Context, c *pawl.Client) error {
+func (r *request) watch(ctx context.Context, c *pawl.Client) (object, error) {
 	watcher, err := c.Watch(ctx, pawl.WatchOp{Key: r.Key, Prefix: r.Prefix, FromRevision: r.After + 1, Ephemeral: r.Ephemeral})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer watcher.Close()
-	for watcher.Next() {
+	for seen := int64(1); watcher.Next(); seen++ {
 		entry := watcher.Value().Entry
+		if seen == r.Count {
+			return value(entry.Key, nil)
+		} else if seen < r.Count {
+			continue
+		}
 		event := object{"key": entry.Key, "value": string(entry.Value), "revision": text(entry.Revision)}
 		if watcher.Value().Deleted {
 			event["value"] = nil
@@ -343,7 +348,7 @@ func (r *request) watch(ctx context.Context, c *pawl.Client) error {
 		}
 		r.send("event", event)
 	}
-	return watcher.Err()
+	return object{}, watcher.Err()
 }
 
 func (r *request) observe(ctx context.Context, c *pawl.Client) error {
