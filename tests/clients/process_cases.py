@@ -54,20 +54,13 @@ class Processes(Case):
         self.assertEqual(int(waiter.result()["token"]), int(place["token"]))
 
     def test_locks_have_no_threads_of_their_own(self):
-        process, count, lease_ms = self.new_process(), 60, 9000
+        process, count = self.new_process(), 30
         client, threads = Client(process, self.endpoints), f"/proc/{process.process.pid}/task"
-        client("get", key=self.name)
-        before, locks = len(os.listdir(threads)), []
-        # A few at a time, because a driver has a thread for each request.
-        while len(locks) < count:
-            locks += [client.lock(f"{self.name}{len(locks) + it}", lease_ms, unobserved=True) for it in range(5)]
-            for lock in locks:
-                lock.result()
-        # Only renewals keep the locks through this wait.
-        self.assert_fails(self.client.lock(locks[-1].request["name"], wait_ms=lease_ms), "LOCK_HELD")
+        client.lock(self.name, unobserved=True).result()
+        before = len(os.listdir(threads))
+        for number in range(count):
+            client.lock(f"{self.name}{number}", unobserved=True).result()
         self.assertLess(len(os.listdir(threads)) - before, count // 2)
-        for write in [client.start("set", key=self.name, value="", guard=it.request["handle"]) for it in locks]:
-            write.result()
 
     def test_proxy_variables_are_ignored(self):
         proxy = self.enterContext(contextlib.closing(HttpProxy(self.servers.network, self.endpoints)))

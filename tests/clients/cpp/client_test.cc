@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <deque>
 #include <future>
 #include <thread>
 
@@ -122,18 +123,21 @@ TEST_F(CppClient, AssignmentAndReleaseEndALock) {
 }
 
 TEST_F(CppClient, CallbackThatBlocksDelaysNoRenewal) {
-  ScopedLock kept = client.lock("kept", {.lease = 3s}).value();
+  std::deque<ScopedLock> kept;
+  for (int i = 0; i < 20; ++i)
+    kept.push_back(client.lock("kept-" + std::to_string(i), {.lease = 3s}).value());
   ScopedLock broken = client.lock("broken", {.lease = 3s}).value();
   std::promise<bool> has_lasted;
   const std::stop_callback on_loss(broken.lost(), [&] {
     std::this_thread::sleep_for(3s);
-    has_lasted.set_value(kept.is_held());
+    has_lasted.set_value(std::ranges::all_of(kept, &ScopedLock::is_held));
   });
   client::Transport other(client::Endpoints::create({.endpoints = endpoints}).value(), seconds(60),
                           seconds(2));
   client::release_lock(other, {.name = "broken", .token = broken.token()}, other.policy({})).value();
   EXPECT_TRUE(has_lasted.get_future().get());
   EXPECT_FALSE(broken.is_held());
+  for (ScopedLock& lock : kept) EXPECT_EQ(code_of(lock.release()), "ok");
 }
 
 TEST_F(CppClient, ForkedChildGetsNoIdsAndLeavesTheLock) {
