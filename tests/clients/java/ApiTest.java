@@ -106,14 +106,14 @@ public final class ApiTest {
             patient.async().get("a").join().orElseThrow();
         }
         var names = LongStream.range(0, 40).mapToObj(it -> LockOptions.named("job/" + it)).toList();
-        var locks = names.stream().map(it -> patient.lock(it.lease(Duration.ofSeconds(3)))).toList();
+        var locks = names.stream().map(it -> patient.lock(it.lease(Duration.ofSeconds(9)))).toList();
         var waits = new ArrayList<CompletableFuture<?>>();
         for (LockOptions name : names) {
             waits.add(patient.async().lock(name));
             waits.add(patient.async().lead(name, it -> null));
             waits.add(patient.async().watch(new WatchRequest().setPrefix("other/"), event -> {}));
         }
-        Thread.sleep(3500);
+        Thread.sleep(9500);
         assertTrue(locks.stream().allMatch(PawlLock::isHeld));
         assertTrue(waits.stream().noneMatch(CompletableFuture::isDone));
         started = ManagementFactory.getThreadMXBean().getTotalStartedThreadCount() - started;
