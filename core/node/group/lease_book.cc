@@ -44,6 +44,12 @@ void LeaseBook::allow_for_slow_work(ClusterTime now, Duration length, const mach
   slow_work_ended_ = now;
   const ClusterTime latest = now + machine::with_drift(std::min(length, kLeaseMax));
   grace_until_ = std::max(grace_until_, latest);
+  // take_over() waits for the end of the slow work, but a claim that is gone needs no entry.
+  for (auto look = looks_.begin(); look != looks_.end() && look->first <= now;) {
+    const bool is_gone = locks.find(look->second) == nullptr;
+    if (is_gone) told_.erase(look->second);
+    look = is_gone ? looks_.erase(look) : std::next(look);
+  }
   for (const machine::Lock* holder : locks.holders_ending(now - length, latest)) {
     const Claim claim{holder->name, holder->token};
     if (has(claim)) continue;
