@@ -292,19 +292,25 @@ class ServiceCheck {
     return true;
   }
 
-  /// If the acknowledged attempt is lost, a survivor's log can hold an earlier one that the old cluster
-  /// discarded. Its response is then the stored one.
-  bool is_recovered_response(const machine::Request& request, const machine::Outcome& outcome) const {
-    if (!rebuilt_.has_uncommitted_entries || rebuilt_.result.stale.empty()) return false;
+  /// The responses that the restored data stores under the request's idempotency key.
+  std::vector<machine::Outcome> stored_responses(const machine::Request& request) const {
     const machine::RequestKey key = machine::asked_by(request).key;
     // A request that goes through a coordinator is on record under another partition key.
     const machine::RequestKey routed = machine::request_key(machine::record_root(request), *request.key);
+    std::vector<machine::Outcome> responses;
     for (const recovery::GroupState& state : rebuilt_.result.states)
       for (const machine::Row& row : state.rows)
         if (const auto* it = std::get_if<machine::RememberedRequest>(&row);
-            it != nullptr && (it->key == key || it->key == routed) && it->answer == outcome)
-          return true;
-    return false;
+            it != nullptr && (it->key == key || it->key == routed))
+          responses.emplace_back(it->answer);
+    return responses;
+  }
+
+  /// If the acknowledged attempt is lost, a survivor's log can hold an earlier one that the old cluster
+  /// discarded. Its response is then the stored one.
+  bool is_recovered_response(const machine::Request& request, const machine::Outcome& outcome) const {
+    return rebuilt_.has_uncommitted_entries && !rebuilt_.result.stale.empty() &&
+           std::ranges::count(stored_responses(request), outcome) > 0;
   }
 
   /// A write that the old cluster acknowledged does not run again under its idempotency key.
@@ -312,7 +318,11 @@ class ServiceCheck {
     const machine::Request& request = *call.request();
     if (!request.key || store::receipt_of(request.operation) != nullptr) return;
     // Nothing keeps a free-form key from running again once its record is lost or has expired.
-    if (!model::time_inside(*request.key)) return;
+    const std::optional<WallTime> dated = model::time_inside(*request.key);
+    if (!dated) return;
+    // A restore expires the keys up to its own clock's reading, so a later key runs again if it was lost.
+    if (*dated > rebuilt_.options.now && !rebuilt_.result.stale.empty() && stored_responses(request).empty())
+      return;
     const bool is_regrouped = node_.group_count() != rebuilt_.result.states.size();
     if (is_regrouped && !suits_group_count(request, node_.group_count())) return;
     const machine::Outcome outcome = model::without_marks(node_.ask(request));
