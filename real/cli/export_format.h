@@ -1,5 +1,5 @@
 #pragma once
-// The lines that `pawl export` writes and `pawl import` reads (docs/recovery.md). Each is a JSON object that
+// The lines that `pawl export` writes and `pawl import` reads (docs/backups.md). Each is a JSON object that
 // stands alone, so a file can be filtered and concatenated.
 
 #include <cstdint>

@@ -75,7 +75,7 @@ class Service(ServiceTest):
 
     def test_scheduled_backups(self):
         nodes, workstation = self.secured_cluster()
-        for block in shell_blocks("docs/recovery.md", "Scheduled backups"):
+        for block in shell_blocks("docs/backups.md", "Scheduled backups"):
             (workstation if block.startswith("# On the workstation") else nodes[0]).shell(TERMINAL + block)
         self.assertIn("pawl-backup.service", nodes[0].shell("systemctl list-timers"))
         self.assertIn("verified", nodes[0].shell("pawl verify-backup /var/lib/pawl-backups/*"))
