@@ -60,7 +60,7 @@ void LeaseBook::allow_for_slow_work(ClusterTime now, Duration length, const mach
 }
 
 void LeaseBook::postpone(const machine::Lock& claim, ClusterTime now, Told& told) const {
-  // Slow work before the last renewal took nothing from this lease, and must not use up a postponement.
+  // Slow work before the last renewal or postponement must not use up another one.
   if (told.slow_work_before == slow_work_ended_) return;
   const ClusterTime one_lease = slow_work_ended_ + machine::with_drift(claim.lease);
   // The log may have given more time before a renewal shortened the lease.
@@ -70,6 +70,7 @@ void LeaseBook::postpone(const machine::Lock& claim, ClusterTime now, Told& told
   if (told.postponements == kPostponementsMax) return;
   ++told.postponements;
   told.until = until;
+  told.slow_work_before = slow_work_ended_;
 }
 
 void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
