@@ -296,7 +296,7 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
       states.size() > 1
           ? fmt::format("with each of the {} groups taken from its most up-to-date replica", states.size())
           : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
-  const std::string completeness = completeness_advice(recovered);
+  const std::string completeness = age_report(options) + completeness_advice(recovered);
   auto regrouped = change_group_count(recovered, recovery, progress);
   if (!regrouped) return regrouped;
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/plural.h"
+#include "core/base/utc_text.h"
 #include "core/recovery/lost_writes.h"
 #include "real/options/config.h"
 
@@ -71,6 +72,14 @@ std::string start_text(const Recovery& recovery, const Identity& identity) {
 }
 
 }  // namespace
+
+std::string age_report(const recovery::RebuildOptions& options) {
+  if (!options.taken_at) return "";
+  const auto age_ms = static_cast<std::uint64_t>((options.now - *options.taken_at).ns / 1'000'000);
+  return fmt::format(
+      "The data is {} old: by its files' times, it was last written at {}. A copy may be older than that.\n",
+      rounded_text(age_ms), utc_second_after(*options.taken_at));
+}
 
 std::string regrouping_report(std::uint64_t before, std::uint64_t after, std::uint64_t free_form_keys) {
   std::string text = fmt::format(

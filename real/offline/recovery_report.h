@@ -12,6 +12,9 @@ namespace pawl::real {
 std::string recovery_report(const Recovered& recovered, const Recovery& recovery, const Identity& identity,
                             std::string_view source);
 
+/// When the data directories of a recovery were last written, if that is known.
+std::string age_report(const recovery::RebuildOptions& options);
+
 /// What a change of the group count means for programs and for the nodes' flags.
 std::string regrouping_report(std::uint64_t before, std::uint64_t after, std::uint64_t free_form_keys);
 

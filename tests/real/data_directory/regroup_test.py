@@ -84,6 +84,7 @@ class Regrouping(BackupTest):
         self.report = self.pawld("recover", "--groups", groups, "--into", new.nodes[0].data, "--members",
                                  flag(new.nodes[0], "--members"), *sources)
         self.assertIn("No acknowledged write is missing", self.report)
+        self.assertRegex(self.report, r"The data is .* minutes old: .* last written at \d{4}-")
         self.assertNotIn("SUSPENDED", self.report)
         self.assertEqual(list(map(digest_of, sources)), before)
         return new
