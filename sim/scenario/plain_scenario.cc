@@ -121,7 +121,7 @@ std::expected<PlainScenario, std::string> PlainScenario::parse(const std::string
                                                                const PlainWords& words) {
   auto message = std::make_shared<proto::PlainScenario>();
   google::protobuf::TextFormat::ParseInfoTree places;
-  if (auto parsed = parse_text(file_name, text, "sim/scenario.proto", *message, places); !parsed)
+  if (auto parsed = parse_text(file_name, text, *message, places); !parsed)
     return std::unexpected(parsed.error());
   if (const Complaint it = check(*message, {*message, &places}, words))
     return std::unexpected(fmt::format("{}:{}", file_name, *it));

@@ -44,14 +44,15 @@ std::expected<std::string, std::string> read_text(const std::string& path) {
 }
 
 std::expected<void, std::string> parse_text(const std::string& file_name, const std::string& text,
-                                            const std::string& schema, google::protobuf::Message& message,
+                                            google::protobuf::Message& message,
                                             google::protobuf::TextFormat::ParseInfoTree& places) {
   FirstError errors(file_name);
   google::protobuf::TextFormat::Parser parser;
   parser.RecordErrorsTo(&errors);
   parser.WriteLocationsTo(&places);
   if (!parser.ParseFromString(normalize_text_file(text), &message))
-    return std::unexpected(fmt::format("{} (the fields are described in {})", errors.text(), schema));
+    return std::unexpected(
+        fmt::format("{} (the manual lists the fields in docs/reference/scenario-fields.md)", errors.text()));
   return {};
 }
 

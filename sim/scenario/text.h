@@ -14,10 +14,10 @@ namespace pawl::sim {
 
 std::expected<std::string, std::string> read_text(const std::string& path);
 
-/// Fills `message`, and `places` with where its fields stand. `schema` is the file that describes them. An
-/// error reads `FILE:LINE:COLUMN: what is wrong and what to do`.
+/// Fills `message`, and `places` with where its fields stand. An error reads
+/// `FILE:LINE:COLUMN: what is wrong and what to do`.
 std::expected<void, std::string> parse_text(const std::string& file_name, const std::string& text,
-                                            const std::string& schema, google::protobuf::Message& message,
+                                            google::protobuf::Message& message,
                                             google::protobuf::TextFormat::ParseInfoTree& places);
 
 /// The list that stands in a scenario's field `choices`.

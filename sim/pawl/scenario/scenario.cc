@@ -21,7 +21,7 @@ std::expected<void, std::string> add_base(const std::string& file_name, proto::S
   if (!text) return std::unexpected(fmt::format("{}: base: {}", file_name, text.error()));
   proto::Scenario base;
   google::protobuf::TextFormat::ParseInfoTree places;
-  if (auto parsed = parse_text(path, *text, "sim/pawl/scenario.proto", base, places); !parsed) return parsed;
+  if (auto parsed = parse_text(path, *text, base, places); !parsed) return parsed;
   if (base.has_base()) return std::unexpected(fmt::format("{}: base: {} has a base itself", file_name, path));
   if (auto sound = validate(base, places); !sound)
     return std::unexpected(fmt::format("{}:{}", path, sound.error()));
@@ -53,7 +53,7 @@ std::expected<Scenario, std::string> Scenario::read(const std::string& path) {
 std::expected<Scenario, std::string> Scenario::parse(const std::string& file_name, const std::string& text) {
   auto message = std::make_shared<proto::Scenario>();
   google::protobuf::TextFormat::ParseInfoTree places;
-  if (auto parsed = parse_text(file_name, text, "sim/pawl/scenario.proto", *message, places); !parsed)
+  if (auto parsed = parse_text(file_name, text, *message, places); !parsed)
     return std::unexpected(parsed.error());
   if (message->has_base())
     if (auto added = add_base(file_name, *message); !added) return std::unexpected(added.error());
