@@ -108,6 +108,7 @@ def lookup_of_a_dead_member_hangs(programs, folder):
             at = node.command.index("--members") + 1
             node.command[at] = re.sub(r"(\d)=[\d.]+", r"\1=n\1.test", node.command[at])
             node.start(env=environment)
+        cluster.expect("init", 0)
         cluster.expect_next(1)
         (folder / "n1.test").touch()
         first.kill()

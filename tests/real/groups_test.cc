@@ -82,7 +82,7 @@ TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
   start(1, {"--members", members(), "--groups", "7"});
   start(2, {"--members", members(), "--groups", "7"});
   start(3, {"--members", members()});
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 (has --groups 16, this node has 7)")) << logs();
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 (has --groups 1, this node has 7)")) << logs();
   stop(3);
   start(3, {"--members", members(), "--groups", "7"});
   expect_numbers(3, 1);
@@ -98,8 +98,9 @@ TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
   expect(1, "member add 4", 0, "node 4 is a member and votes");
 }
 
-TEST_F(Groups, ThreeFoundersGetSixteenAndServeAllFromTheFirstMoment) {
-  for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--election-ms", "1000"});
+TEST_F(Groups, SixteenServeFromTheFirstMoment) {
+  for (int id = 1; id <= 3; ++id)
+    start(id, {"--members", members(), "--groups", "16", "--election-ms", "1000"});
   ASSERT_TRUE(nodes_[1]->log_comes_to_hold("cluster bootstrap complete")) << logs();
   RawClient client(resp_port(1));
   ASSERT_TRUE(comes_true([&] { return client.ask({"GET", "a"}) == "$-1"; })) << logs();
@@ -108,8 +109,8 @@ TEST_F(Groups, ThreeFoundersGetSixteenAndServeAllFromTheFirstMoment) {
   expect(1, "group list", 0, "15360-16383");
 }
 
-TEST_F(Groups, ANewFolderLearnsThatItsClusterHasFewerThanAreUsual) {
-  for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--groups", "1"});
+TEST_F(Groups, ANewFolderLearnsThatItsClusterHasMoreThanTheDefault) {
+  for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--groups", "16"});
   expect_numbers(3, 1);
   nodes_.erase(3);
   std::filesystem::remove_all(folder_of(3));
@@ -118,7 +119,7 @@ TEST_F(Groups, ANewFolderLearnsThatItsClusterHasFewerThanAreUsual) {
   stop(3);
   start(3, {"--members", members()});
   expect_numbers(3, 3);
-  expect(3, "group list", 0, "0-16383");
+  expect(3, "group list", 0, "15360-16383");
 }
 
 TEST_F(Groups, RedisClientsAreSentOnlyWhereTheirSlotIs) {

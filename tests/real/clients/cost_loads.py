@@ -65,7 +65,7 @@ def cluster_orders(d):
     """A single node has nowhere to move anything."""
     for method, fields in (("ChangeMembers", {"change": "REMOVE", "id": 9}), ("TransferLeadership", {"to": 9}),
                            ("SetPriority", {"id": 9}), ("MoveGroup", {"group": 1, "from_node": 1, "to_node": 9}),
-                           ("SetReplicas", {})):
+                           ("SetReplicas", {}), ("Init", {})):
         d.refused(f"Cluster.{method}", **fields)
     d.call("Cluster.FinalizeUpgrade")
     d.call("Backups.Record", cluster_name=d.call("Cluster.Status", with_groups=True).cluster_name)

@@ -244,7 +244,7 @@ class Quick(BackupTest):
 
 class Long(BackupTest):
     def test_no_node_holds_every_group(self):
-        cluster = self.started(5)
+        cluster = self.started(5, "--groups", "16")
         self.pawl(cluster.nodes[0], "group", "replicas", 3)
         wait_for(lambda: all(len(it["nodes"]) == 3
                              for it in json.loads(cluster.ask("group", "list").stdout)["groups"][1:]),

@@ -68,8 +68,8 @@ class Quick(QuotaTest):
 
 
 class SmallVolumes(QuotaTest):
-    def on_small_volumes(self, storage=None):
-        cluster = self.cluster(3)
+    def on_small_volumes(self, storage=None, sharded=False):
+        cluster = self.cluster(3).shard() if sharded else self.cluster(3)
         cluster.use_storage(storage)
         for node in cluster.nodes:
             node.data.mkdir()
@@ -83,7 +83,7 @@ class SmallVolumes(QuotaTest):
             os.posix_fallocate(file.fileno(), file.tell(), shutil.disk_usage(node.data).free - mib * MIB)
 
     def test_a_tight_disk_hands_over_and_full_disks_serve_reads(self):
-        cluster = self.on_small_volumes()
+        cluster = self.on_small_volumes(sharded=True)
         first, second, _ = cluster.nodes
         for count in range(40):
             self.assertEqual(ask(first, f"SET blob/{count} {VALUE}"), "OK")
