@@ -79,8 +79,8 @@ class Helm(machines.MachineTest):
         self.hosts[DOMAIN] = 1
         return [Pod(self, objects, ordinal) for ordinal in range(objects["StatefulSet", "pawl"]["replicas"])]
 
-    def grown_cluster(self, initial, added):
-        pods = self.pods(f"initialMembers={initial}", f"addedMembers={added}")
+    def grown_cluster(self, initial, added, *settings):
+        pods = self.pods(f"initialMembers={initial}", f"addedMembers={added}", *settings)
         for pod in pods:
             pod.start()
         eventually(lambda: pods[0].pawl("init"))
@@ -231,7 +231,7 @@ class Helm(machines.MachineTest):
         self.assertIn("verified", first.pawl(f"verify-backup {directory}/{name}"))
 
     def test_pods_stay_ready_while_some_groups_serve(self):
-        first, *others = self.grown_cluster(3, 2)
+        first, *others = self.grown_cluster(3, 2, "extraArgs={--groups=16}")
         for pod in others[2:]:
             pod.machine.stop()
         first.machine.wait_for("curl -s localhost:7423/readyz | grep 'no leader'")
