@@ -4,6 +4,7 @@ import { getEventListeners, once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import * as grpc from "@grpc/grpc-js";
 import { PawlClient, text, wire, type Lock } from "pawl-client";
 
 const endpoints = process.argv.slice(2);
@@ -39,6 +40,15 @@ void test("closing ends a TLS handshake with a frozen node", { timeout: 60_000 }
   const [socket] = (await once(frozen, "connection")) as [Socket];
   await once(socket, "data");
   await Promise.all([once(socket, "close"), pawl.close(), call]);
+});
+
+void test("a grpc-js without the internal method is named", async (context) => {
+  const prototype = Object.getPrototypeOf(grpc.credentials.createInsecure()) as { _createSecureConnector: unknown };
+  const method = prototype._createSecureConnector;
+  prototype._createSecureConnector = undefined;
+  context.after(() => void (prototype._createSecureConnector = method));
+  await using pawl = connect();
+  await assert.rejects(pawl.keys.get("k"), /grpc-js lacks _createSecureConnector/);
 });
 
 withClient("a mirror keeps binary keys apart, and fails once closed", async (pawl) => {

@@ -23,31 +23,30 @@ export function parseProxy(proxy: string): URL {
   return new URL(proxy);
 }
 
-/** Keeps the sockets of unfinished TLS handshakes in `handshakes`, because closing a channel does not end them. */
-function channelCredentials(host: string, pem: Pem | undefined, handshakes: Set<Socket>): grpc.ChannelCredentials {
+function channelCredentials(host: string, pem: Pem | undefined): grpc.ChannelCredentials {
   if (!pem) return grpc.credentials.createInsecure();
-  const credentials = grpc.credentials.createSsl(pem.ca, pem.key, pem.cert, {
+  return grpc.credentials.createSsl(pem.ca, pem.key, pem.cert, {
     checkServerIdentity: (name, certificate) => checkServerIdentity(name === NO_SERVER_NAME ? host : name, certificate),
   });
+}
+
+/**
+ * When a channel closes, grpc-js does not end its unfinished TLS handshakes, so their sockets are kept in
+ * `handshakes`. It would also repeat a failed connection afterwards. Only an internal method gives access to both.
+ */
+function closable(credentials: grpc.ChannelCredentials, handshakes: Set<Socket>): grpc.ChannelCredentials {
+  if (typeof credentials._createSecureConnector !== "function") {
+    throw new Error("this version of @grpc/grpc-js lacks _createSecureConnector, which pawl needs; install 1.13");
+  }
   const createConnector = credentials._createSecureConnector.bind(credentials);
   credentials._createSecureConnector = (...settings) => {
     const connector = createConnector(...settings);
     const connect = connector.connect.bind(connector);
+    const destroy = connector.destroy.bind(connector);
     connector.connect = (socket) => {
       handshakes.add(socket);
       return connect(socket).finally(() => handshakes.delete(socket));
     };
-    return connector;
-  };
-  return credentials;
-}
-
-/** gRPC would otherwise repeat a failed connection after its channel was closed, and never close the new one. */
-function withoutLateReconnect(credentials: grpc.ChannelCredentials): grpc.ChannelCredentials {
-  const createConnector = credentials._createSecureConnector.bind(credentials);
-  credentials._createSecureConnector = (...settings) => {
-    const connector = createConnector(...settings);
-    const destroy = connector.destroy.bind(connector);
     connector.destroy = () => {
       connector.waitForReady = () => Promise.reject(new Error("the channel is closed"));
       destroy();
@@ -77,7 +76,7 @@ export class Endpoint {
     const { address } = node;
     const host = hostOf(address);
     const target = proxy ? `${proxy.hostname}:${proxy.port || 80}` : node.target;
-    const security = withoutLateReconnect(channelCredentials(host, credentials.pem, this.#handshakes));
+    const security = closable(channelCredentials(host, credentials.pem), this.#handshakes);
     this.#client = new grpc.Client(`dns:${target}`, security, {
       "grpc.enable_channelz": 0,
       "grpc.enable_http_proxy": 0,
