@@ -28,6 +28,7 @@ std::expected<void, std::string> set_option(CheckOptions& options, std::string_v
   }
   std::vector<Choice<Level>> levels;
   for (const Level level : all_levels()) levels.emplace_back(level_name(level), level);
+  for (const OtherLevelName& other : other_level_names()) levels.emplace_back(other.name, other.level);
   return choose<Level>(flag, word, levels, options.level.emplace());
 }
 

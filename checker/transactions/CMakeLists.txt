@@ -1,6 +1,7 @@
 # Isolation levels of transactions, from the dependencies between them.
 pawl_library(pawl_checker_transactions
   anomaly.cc
+  atomic_view.cc
   components.cc
   graph.cc
   judge.cc

@@ -22,6 +22,7 @@ std::string_view plain_name(Anomaly anomaly) {
     case Anomaly::IntermediateRead: return "G1b (intermediate read)";
     case Anomaly::DirtyUpdate: return "dirty update";
     case Anomaly::NonRepeatableRead: return "non-repeatable read";
+    case Anomaly::FracturedRead: return "fractured read";
     case Anomaly::LostUpdate: return "lost update";
     case Anomaly::WriteCycle: return "G0";
     case Anomaly::InformationCycle: return "G1c";
@@ -61,6 +62,10 @@ std::string link_text(const TransactionLog& log, const Link& link) {
   if (link.is_by_time && link.evidence.size() == 2) {
     fmt::format_to(into, " (in this order because T{} completed before T{} started)", link.evidence[0],
                    link.evidence[1]);
+  }
+  if (link.is_by_reader && !link.evidence.empty()) {
+    fmt::format_to(into, " (in this order because T{} read from T{}, and read {})", link.evidence[0],
+                   link.from, value_text(log, link.after));
   }
   return text;
 }

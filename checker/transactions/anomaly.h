@@ -21,6 +21,7 @@ enum class Anomaly : std::uint8_t {
   IntermediateRead,   ///< G1b
   DirtyUpdate,        ///< an append behind one that failed
   NonRepeatableRead,  ///< two reads of one key in one transaction saw different writes
+  FracturedRead,      ///< in every order of the writes, a reader has seen only a part of some transaction
   LostUpdate,         ///< two transactions read one version and both wrote the next
   WriteCycle,         ///< G0
   InformationCycle,   ///< G1c
@@ -50,6 +51,8 @@ struct Link {
   /// before one that has to do with the second began. From a read of both: that one, twice.
   std::vector<TxnId> evidence = {};
   bool is_by_time = false;
+  /// The order is known because the one transaction in `evidence` read from `from`, and read `after`.
+  bool is_by_reader = false;
 };
 
 inline constexpr std::uint32_t kNoValue = 0xffffffff;

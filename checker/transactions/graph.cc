@@ -22,6 +22,8 @@ Relation relation_of(Level level) {
   switch (level) {
     case Level::ReadUncommitted: return {.reasons = kAny | bit(Reason::WriteOfKnown)};
     case Level::ReadCommitted: return {.reasons = kCommitted};
+    case Level::MonotonicAtomicView:
+    case Level::ReadAtomic: return {.reasons = kCommitted | bit(Reason::WriteByReader)};
     case Level::SnapshotIsolation: return {.reasons = kIsolated, .forbids_adjacent = false};
     case Level::SessionSnapshotIsolation:
       return {.reasons = kIsolated, .has_process = true, .forbids_adjacent = false};
@@ -34,7 +36,7 @@ Relation relation_of(Level level) {
   return {};
 }
 
-Graph::Graph(const TransactionLog& log, Versions& versions)
+Graph::Graph(const TransactionLog& log, Versions& versions, std::span<const ShownOrder> shown)
     : transaction_count_(static_cast<Node>(log.all.size())),
       junction_next_(transaction_count_),
       is_committed_(versions.is_committed) {
@@ -42,6 +44,7 @@ Graph::Graph(const TransactionLog& log, Versions& versions)
   for (TxnId txn = 0; txn < log.all.size(); ++txn) is_known_[txn] = log.all[txn].outcome == Outcome::Ok;
   add_lists(versions);
   add_registers(log, versions);
+  for (const ShownOrder& each : shown) add(each.from, each.to, Reason::WriteByReader, each.key);
   add_processes(log);
   moment_begin_ = junction_next_;
   add_moments(log);

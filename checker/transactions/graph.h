@@ -21,9 +21,10 @@ enum class Reason : std::uint8_t {
   Anti,
   WriteByTime,  ///< real time says which of two values of a register was first
   AntiByTime,
-  Through,   ///< from a junction on: whatever led to it
-  Process,   ///< not in the arrays
-  Realtime,  ///< not in the arrays
+  WriteByReader,  ///< who read from the one read the other's value of a register that both wrote
+  Through,        ///< from a junction on: whatever led to it
+  Process,        ///< not in the arrays
+  Realtime,       ///< not in the arrays
 };
 
 constexpr bool is_anti(Reason reason) { return reason == Reason::Anti || reason == Reason::AntiByTime; }
@@ -53,7 +54,15 @@ class Graph {
     std::uint32_t key() const { return packed >> 4; }
   };
 
-  Graph(const TransactionLog& log, Versions& versions);
+  /// An edge of Reason::WriteByReader, which only the levels of atomic views have.
+  struct ShownOrder {
+    TxnId from = 0;
+    TxnId to = 0;
+    std::uint32_t key = 0;
+    TxnId reader = 0;
+  };
+
+  Graph(const TransactionLog& log, Versions& versions, std::span<const ShownOrder> shown = {});
 
   Node transaction_count() const { return transaction_count_; }
   Node node_count() const { return moment_begin_ + static_cast<Node>(ended_.size()); }

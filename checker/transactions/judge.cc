@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "checker/transactions/atomic_view.h"
 #include "checker/transactions/components.h"
 #include "checker/transactions/links.h"
 #include "checker/transactions/serial_order.h"
@@ -20,6 +21,8 @@ constexpr Level kStrongestFirst[] = {Level::StrictSerializable,       Level::Ses
                                      Level::StrongSnapshotIsolation,  Level::Serializable,
                                      Level::SessionSnapshotIsolation, Level::SnapshotIsolation};
 
+bool is_atomic_view(Level level) { return level == Level::MonotonicAtomicView || level == Level::ReadAtomic; }
+
 class Judge {
  public:
   Judge(TransactionLog& log, const LevelPlan& plan)
@@ -35,7 +38,7 @@ class Judge {
     const bool is_any = has_cycle(graph_, relation_of(Level::StrictSerializable));
     for (const Level level : all_levels()) {
       // A cycle of a weaker level is one of this as well.
-      if (report_.of(level) != Standing::Open) continue;
+      if (report_.of(level) != Standing::Open || is_atomic_view(level)) continue;
       if (is_any || level == Level::ReadUncommitted) look_for_cycle(level);
     }
     // What has no cycle most likely is of the strongest level, and then nothing is left to be asked of the
@@ -43,8 +46,12 @@ class Judge {
     const bool tries_weaker_first = is_any || plan_.first != Level::StrictSerializable;
     if (tries_weaker_first) find_weaker_orders();
     settle_simple();
+    // They are cheap, but a stronger level that holds makes them needless.
+    if (is_atomic_view(plan_.first) || report_.of(Level::SnapshotIsolation) == Standing::Refuted)
+      settle_atomic_views();
     settle_open();
     if (!tries_weaker_first) find_weaker_orders();
+    settle_atomic_views();
     return std::move(report_);
   }
 
@@ -102,10 +109,29 @@ class Judge {
   // No cycle of what is known. Where nothing else is to be known, that is enough.
   void settle_simple() {
     for (const Level level : all_levels()) {
-      const bool needs_order = implies(level, Level::Serializable) ||
+      const bool needs_order = is_atomic_view(level) || implies(level, Level::Serializable) ||
                                (implies(level, Level::SnapshotIsolation) && graph_.has_open_order());
       if (report_.of(level) == Standing::Open && !is_doubtful(level) && !versions_.has_opaque && !needs_order)
         report_.settle(level, Standing::Holds);
+    }
+  }
+
+  void settle_atomic_views() {
+    for (const Level level : {Level::ReadAtomic, Level::MonotonicAtomicView}) {
+      if (report_.of(level) != Standing::Open || is_doubtful(level) || !searched_.insert(level).second)
+        continue;
+      auto fractured = find_fractured_read(log_, versions_, level);
+      if (!fractured) {
+        if (!versions_.has_opaque) report_.settle(level, Standing::Holds);
+        continue;
+      }
+      // It takes the place of one of its kind that refutes only a stronger level.
+      const Anomaly anomaly = fractured->anomaly;
+      keep(std::move(*fractured));
+      if (report_.of(level) != Standing::Refuted) continue;
+      std::erase_if(report_.found, [&](const Contradiction& each) {
+        return each.anomaly == anomaly && each.refutes > level;
+      });
     }
   }
 
@@ -217,7 +243,7 @@ class Judge {
   Graph graph_;
   LevelReport report_;
   std::set<Level> searched_;
-  std::array<bool, 8> is_doubtful_{};
+  std::array<bool, kLevelCount> is_doubtful_{};
 };
 
 }  // namespace

@@ -21,7 +21,7 @@ enum class Standing : std::uint8_t {
 };
 
 struct LevelReport {
-  std::array<Standing, 8> standing{};  ///< by Level
+  std::array<Standing, kLevelCount> standing{};  ///< by Level
   /// What refutes: of each kind one at least, the weakest levels first.
   std::vector<Contradiction> found;
   /// An order of those that took effect, and the strongest level that it proves. Empty: none.

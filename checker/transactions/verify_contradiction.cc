@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "checker/transactions/one_key.h"
@@ -51,6 +53,40 @@ bool is_before(const TransactionLog& log, const OneKey& key, const Link& link) {
   return chain.back() != other && log.all[link.evidence[0]].ret < log.all[link.evidence[1]].call &&
          has_to_do_with(log, key, link.evidence[0], link.key, chain.back()) &&
          has_to_do_with(log, key, link.evidence[1], link.key, other);
+}
+
+// Whether the reader has read a write of `writer`, and has read this value of the key: at read atomic at any
+// time, and at a monotonic atomic view afterwards.
+bool reads_after(const TransactionLog& log, TxnId reader, TxnId writer, const Link& link, std::uint32_t value,
+                 Level level) {
+  const OneKey key(log, link.key);
+  const Step* last = nullptr;
+  for (const Step* read : key.reads(reader, true)) last = key.seen(*read) == value ? read : last;
+  if (last == nullptr || !implies(level, Level::MonotonicAtomicView)) return false;
+  std::set<std::pair<std::uint32_t, std::uint32_t>> written;
+  for (const Step& step : log.steps_of(writer)) {
+    if (is_write(step)) written.emplace(step.key, step.value);
+  }
+  for (const Step& step : log.steps_of(reader)) {
+    if (&step == last && !implies(level, Level::ReadAtomic)) break;
+    if (!is_read(step) || (step.kind == StepKind::ReadList && step.count == 0)) continue;
+    const std::uint32_t seen = step.kind == StepKind::ReadList ? log.list(step).back() : step.value;
+    if (written.contains({step.key, seen}) && OneKey(log, step.key).is_unique()) return true;
+  }
+  return false;
+}
+
+bool is_shown_by_reader(const TransactionLog& log, const Link& link, Level level) {
+  const OneKey key(log, link.key);
+  return link.kind == Dependency::Write && link.evidence.size() == 1 && link.from != link.to &&
+         key.is_unique() && key.has_written(link.from, link.before) && key.has_written(link.to, link.after) &&
+         reads_after(log, link.evidence[0], link.from, link, link.after, level);
+}
+
+// An anti-dependency on the writer of another read, which needs no order of writes.
+bool is_fractured(const TransactionLog& log, const Link& link, Level level) {
+  return link.kind == Dependency::Anti && (link.before == kNoValue || OneKey(log, link.key).is_list()) &&
+         reads_after(log, link.from, link.to, link, link.before, level);
 }
 
 bool is_right(const TransactionLog& log, const Link& link) {
@@ -202,10 +238,10 @@ std::expected<void, std::string> verify_contradiction(const TransactionLog& log,
   for (std::size_t i = 0; i < cycle.size(); ++i) {
     const Link& next = cycle[(i + 1) % cycle.size()];
     if (cycle[i].to != next.from) return std::unexpected("the cycle does not close");
-    if (!is_right(log, cycle[i]))
+    if (cycle[i].is_by_reader ? !is_shown_by_reader(log, cycle[i], found.refutes) : !is_right(log, cycle[i]))
       return std::unexpected(
           fmt::format("transaction {} need not come after {}", cycle[i].to, cycle[i].from));
-    if (!is_of_level(log, cycle[i], next, found.refutes))
+    if (!is_of_level(log, cycle[i], next, found.refutes) && !is_fractured(log, cycle[i], found.refutes))
       return std::unexpected(fmt::format("{} allows such a cycle", level_name(found.refutes)));
   }
   return {};

@@ -392,7 +392,7 @@ void Versions::check_register_reads(const TransactionLog& log) {
     for (std::size_t j = i; j-- > 0 && reads[j].txn == read.txn;) {
       if (reads[j].key != read.key || reads[j].version == read.version) continue;
       report({.anomaly = Anomaly::NonRepeatableRead,
-              .refutes = Level::SnapshotIsolation,
+              .refutes = Level::ReadAtomic,
               .key = read.key,
               .transactions = {read.txn}});
     }

@@ -134,8 +134,8 @@ TEST_F(PawlCheck, JudgesTransactionsAtTheLevelAskedFor) {
                                    "[1 :ok :txn [[:r :x []] [:r :y [1]]]]\n");
   const Outcome strict = run("--model list-append " + skewed);
   EXPECT_EQ(strict.code, 1);
-  EXPECT_THAT(strict.text, HasSubstr("holds: read-committed; refuted: snapshot-isolation\n"));
-  EXPECT_THAT(strict.text, HasSubstr("against snapshot-isolation: G-single, a cycle of 2 transactions:\n"
+  EXPECT_THAT(strict.text, HasSubstr("holds: monotonic-atomic-view; refuted: read-atomic\n"));
+  EXPECT_THAT(strict.text, HasSubstr("against read-atomic: G-single, a cycle of 2 transactions:\n"
                                      "  T0 -wr-> T1: T0 wrote 1 to key :y, which T1 read\n"));
   EXPECT_THAT(strict.text, HasSubstr("T1 (process 1, lines 2 to 4) [[:r :x []] [:r :y [1]]]"));
   const Outcome serializable = run("--level serializable " + skewed);
@@ -144,9 +144,11 @@ TEST_F(PawlCheck, JudgesTransactionsAtTheLevelAskedFor) {
   const Outcome committed = run("--json --level read-committed " + skewed);
   EXPECT_EQ(committed.code, 0);
   EXPECT_THAT(committed.text, HasSubstr(R"({"verdict":"read-committed","model":"multi-register")"));
-  EXPECT_THAT(committed.text, HasSubstr(R"("weakest_refuted":["snapshot-isolation"])"));
+  EXPECT_THAT(committed.text, HasSubstr(R"("weakest_refuted":["read-atomic"])"));
   EXPECT_THAT(committed.text,
               HasSubstr(R"({"from":1,"to":0,"kind":"rw","key":":x","before":"","after":"1"})"));
+  EXPECT_EQ(run("--level monotonic-atomic-view " + skewed).code, 0);
+  EXPECT_EQ(run("--level repeatable-read " + skewed).code, 1);
   EXPECT_EQ(run("--level committed " + skewed).code, 64);
   EXPECT_EQ(run("--level serializable " + good_).code, 65) << "levels are of transactions";
 }

@@ -138,37 +138,59 @@ TEST(Anomaly, CircularInformationOfRegisters) {
 TEST(Anomaly, ReadSkewOfLists) {
   const Judged judged = judge(together({"[[:append :x 1] [:append :y 1]]", "[[:r :x []] [:r :y [1]]]"}));
   EXPECT_THAT(names(judged), Contains("G-single"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"monotonic-atomic-view"}, {"read-atomic"});
 }
 TEST(Anomaly, ReadSkewOfRegisters) {
   const Judged judged = judge(together({"[[:w :x 1] [:w :y 1]]", "[[:r :x nil] [:r :y 1]]"}));
   EXPECT_THAT(names(judged), Contains("G-single"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"monotonic-atomic-view"}, {"read-atomic"});
+}
+
+// Fractured reads: Bailis and others 2013 and 2014.
+TEST(Anomaly, AViewThatGoesBackIsNotMonotonic) {
+  for (const auto& [write, read] : {std::pair{"[[:append :x 1] [:append :y 1]]", "[[:r :y [1]] [:r :x []]]"},
+                                    std::pair{"[[:w :x 1] [:w :y 1]]", "[[:r :y 1] [:r :x nil]]"}}) {
+    const Judged judged = judge(together({write, read}));
+    EXPECT_EQ(names(judged), std::vector<std::string>{"G-single"});
+    expect_levels(judged, {"read-committed"}, {"monotonic-atomic-view"});
+  }
+}
+TEST(Anomaly, FracturedReadInEveryOrderOfRegisters) {
+  const Judged judged =
+      judge(together({"[[:w :x 1] [:w :y 1]]", "[[:w :x 2] [:w :y 2]]", "[[:r :x 1] [:r :y 2]]"}));
+  EXPECT_THAT(names(judged), Contains("fractured read"));
+  expect_levels(judged, {"monotonic-atomic-view"}, {"read-atomic"});
+}
+TEST(Levels, HaveEllesNames) {
+  EXPECT_EQ(level_of("repeatable-read"), Level::Serializable);
+  EXPECT_EQ(level_of("strong-serializable"), Level::StrictSerializable);
+  EXPECT_EQ(level_of("PL-2"), Level::ReadCommitted);
+  EXPECT_EQ(level_of("cursor-stability"), std::nullopt);
 }
 
 // Lost update (P4 of Berenson and others 1995): two transactions read one version, and both write.
 TEST(Anomaly, LostUpdateOfRegisters) {
   const Judged judged = judge(together({"[[:r :x nil] [:w :x 1]]", "[[:r :x nil] [:w :x 2]]"}));
   EXPECT_THAT(names(judged), Contains("lost update"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"read-atomic"}, {"snapshot-isolation"});
 }
 TEST(Anomaly, LostUpdateOfListsThatNobodyReadAfterwards) {
   const Judged judged = judge(together({"[[:r :x []] [:append :x 1]]", "[[:r :x []] [:append :x 2]]"}));
   EXPECT_THAT(names(judged), Contains("lost update"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"read-atomic"}, {"snapshot-isolation"});
 }
 TEST(Anomaly, LostUpdateOfListsIsASingleAntiDependency) {
   const Judged judged =
       judge(together({"[[:r :x []] [:append :x 1]]", "[[:r :x []] [:append :x 2]]", "[[:r :x [1 2]]]"}));
   EXPECT_THAT(names(judged), Contains("G-single"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"read-atomic"}, {"snapshot-isolation"});
 }
 
 // Two reads of one key in one transaction (fuzzy read, P2 of Berenson and others 1995).
 TEST(Anomaly, NonRepeatableReadOfRegisters) {
   const Judged judged = judge(together({"[[:w :x 1]]", "[[:w :x 2]]", "[[:r :x 1] [:r :x 2]]"}));
   EXPECT_THAT(names(judged), Contains("non-repeatable read"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"monotonic-atomic-view"}, {"read-atomic"});
 }
 
 // G-nonadjacent, two anti-dependencies that do not follow each other: the long fork of Sovran and others
@@ -177,13 +199,13 @@ TEST(Anomaly, LongForkOfLists) {
   const Judged judged = judge(together(
       {"[[:append :x 1]]", "[[:append :y 1]]", "[[:r :x [1]] [:r :y []]]", "[[:r :x []] [:r :y [1]]]"}));
   EXPECT_THAT(names(judged), Contains("G-nonadjacent"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"read-atomic"}, {"snapshot-isolation"});
 }
 TEST(Anomaly, LongForkOfRegisters) {
   const Judged judged =
       judge(together({"[[:w :x 1]]", "[[:w :y 1]]", "[[:r :x 1] [:r :y nil]]", "[[:r :x nil] [:r :y 1]]"}));
   EXPECT_THAT(names(judged), Contains("G-nonadjacent"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"read-atomic"}, {"snapshot-isolation"});
 }
 
 // G2-item, item anti-dependency cycle: Adya 1999, 4.3 (PL-3 forbids it, snapshots allow the write skew).
@@ -280,7 +302,7 @@ TEST(Unknown, CountsIfItWasSeen) {
                 {"strict-serializable"}, {});
   const Judged judged = judge(lost + "1 invoke [[:r :x nil] [:r :y nil]]\n1 ok [[:r :x [1]] [:r :y []]]");
   EXPECT_THAT(names(judged), Contains("G-single"));
-  expect_levels(judged, {"read-committed"}, {"snapshot-isolation"});
+  expect_levels(judged, {"read-committed"}, {"monotonic-atomic-view"});
 }
 TEST(Unknown, MayTakeEffectLate) {
   expect_levels(judge("0 invoke [[:w :x 1]]\n0 info [[:w :x 1]]\n1 invoke [[:r :x nil]]\n1 ok [[:r :x nil]]\n"

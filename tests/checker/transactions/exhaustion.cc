@@ -145,8 +145,8 @@ class Snapshots {
 // key.
 class Graphs {
  public:
-  Graphs(const SmallHistory& history, bool is_committed_read)
-      : history_(history), is_committed_read_(is_committed_read) {}
+  Graphs(const SmallHistory& history, Level level)
+      : history_(history), level_(level), is_committed_read_(level != Level::ReadUncommitted) {}
 
   bool is_possible() {
     const Transactions_& all = history_.transactions;
@@ -252,6 +252,7 @@ class Graphs {
       std::vector<Write> versions;
       for (const std::size_t place : order) versions.push_back(all[place]);
       if (is_list && !fits(key, versions)) continue;
+      if (implies(level_, Level::MonotonicAtomicView) && !are_views_atomic(key, versions)) continue;
       const auto before = edges_;
       for (std::size_t i = 1; i < versions.size(); ++i) {
         if (versions[i - 1].txn != versions[i].txn) edges_[versions[i - 1].txn].insert(versions[i].txn);
@@ -293,6 +294,34 @@ class Graphs {
     return true;
   }
 
+  // Who has read from a transaction reads no version of this key that is older than that one's.
+  bool are_views_atomic(int key, const std::vector<Write>& versions) const {
+    for (const SmallTransaction& txn : history_.transactions) {
+      if (txn.outcome != Outcome::Ok) continue;
+      std::vector<const SmallStep*> reads;
+      std::set<int> written;
+      for (const SmallStep& step : txn.steps) {
+        if (step.kind != Kind::Read) written.insert(step.key);
+        if (!written.contains(step.key)) reads.push_back(&step);
+      }
+      for (std::size_t i = 0; i < reads.size(); ++i) {
+        const std::vector<int> observed = shown(history_, *reads[i]);
+        if (observed.empty()) continue;
+        const std::size_t writer = find(writes(reads[i]->key), observed.back())->txn;
+        for (std::size_t j = level_ == Level::ReadAtomic ? 0 : i; j < reads.size(); ++j) {
+          if (reads[j]->key != key) continue;
+          const std::vector<int> seen = shown(history_, *reads[j]);
+          bool is_newer = seen.empty();
+          for (const Write& version : versions) {
+            if (is_newer && version.txn == writer) return false;
+            is_newer = is_newer || version.value == seen.back();
+          }
+        }
+      }
+    }
+    return true;
+  }
+
   bool has_cycle() const {
     std::vector<bool> is_gone(edges_.size(), false);
     for (bool has_moved = true; has_moved;) {
@@ -308,6 +337,7 @@ class Graphs {
   }
 
   const SmallHistory& history_;
+  Level level_;
   bool is_committed_read_;
   std::vector<bool> committed_;
   std::vector<std::set<std::size_t>> edges_;
@@ -341,8 +371,7 @@ Value steps_value(const SmallHistory& small, const SmallTransaction& txn, bool i
 }  // namespace
 
 bool is_of_level(const SmallHistory& history, Level level) {
-  if (level == Level::ReadUncommitted || level == Level::ReadCommitted)
-    return Graphs(history, level == Level::ReadCommitted).is_possible();
+  if (!implies(level, Level::SnapshotIsolation)) return Graphs(history, level).is_possible();
   const Kept kept = kept_by(level);
   if (!implies(level, Level::Serializable)) return Snapshots(history, kept).is_possible();
   std::vector<bool> is_placed(history.transactions.size(), false);

@@ -39,8 +39,8 @@ std::string_view text(Standing standing) {
 }
 
 struct Counts {
-  std::array<std::uint64_t, 8> held{};
-  std::array<std::uint64_t, 8> open{};
+  std::array<std::uint64_t, kLevelCount> held{};
+  std::array<std::uint64_t, kLevelCount> open{};
   std::uint64_t doubles = 0;
 };
 

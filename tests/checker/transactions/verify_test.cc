@@ -161,8 +161,9 @@ TEST(NoOrder, SaysWhy) {
       "[2 :ok :txn [[:r :x 1] [:r :y 1]]]\n[3 :ok :txn [[:r :x 2] [:r :z 1]]]\n"
       "[4 :invoke :txn [[:w :q 1]]]\n[4 :ok :txn [[:w :q 1]]]\n");
   const LevelReport report = judge_transactions(log);
-  ASSERT_EQ(report.found.size(), 1u);
-  const Contradiction& why = report.found.front();
+  ASSERT_EQ(report.found.size(), 2u);
+  EXPECT_EQ(report.found.front().anomaly, Anomaly::FracturedRead);
+  const Contradiction& why = report.found.back();
   EXPECT_EQ(why.refutes, Level::SnapshotIsolation);
   EXPECT_EQ(why.transactions, (std::vector<TxnId>{0, 1, 2, 3}));
   EXPECT_EQ(why.steps,

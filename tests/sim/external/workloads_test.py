@@ -173,7 +173,7 @@ class Maelstrom(WithScript):
     def test_isolation_levels(self):
         flags = f"run -w txn-rw-register {CALM} --node-count 1 --no-evidence --oracles-off deterministic"
         self.assertNotIn("warning", self.sim(f"{flags} --consistency-models 'repeatable-read, read-atomic'", node()))
-        self.sim(f"{flags} --consistency-models monotonic-atomic-view", node(), 0, "checks only read-committed")
+        self.sim(f"{flags} --consistency-models cursor-stability", node(), 0, "checks only read-committed")
         self.sim(f"{flags} --consistency-models eventual", node(), 64, "no consistency model 'eventual'")
 
     def test_bad_command_lines(self):
