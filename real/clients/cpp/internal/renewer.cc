@@ -12,7 +12,6 @@
 
 #include "real/base/clock.h"
 #include "real/clients/cpp/internal/exchange_messages.h"
-#include "real/clients/cpp/internal/session.h"
 #include "real/clients/cpp/internal/waiting.h"
 
 namespace pawl::client {
@@ -36,16 +35,24 @@ namespace {
 /// One call that renews a lease. Nothing in it blocks.
 class Renewal {
  public:
+  /// Without a `shared` session, it uses a sticky one of its own.
   Renewal(std::shared_ptr<Renewer::Lease> lease, const std::shared_ptr<Endpoints>& endpoints,
-          Duration attempt_timeout, EventQueue& queue)
+          Duration attempt_timeout, EventQueue& queue, Session* shared)
       : lease_(std::move(lease)),
         call_(lease_->order.held.renewal(now())),
         messages_(call_.content),
-        // A silent node must leave time to try others.
-        session_(endpoints, Routing::Sticky, std::min(attempt_timeout, lease_->part(6)), &queue),
+        session_(shared != nullptr
+                     ? *shared
+                     : own_session_.emplace(endpoints, Routing::Sticky, attempt_timeout, &queue)),
         carrier_(*endpoints, queue, messages_.method()) {
     call_.deadline = std::max(lease_->held_until() - now(), milliseconds(1));
-    session_.begin(call_, [this](Done done) { outcome_ = std::move(done.outcome); }, carrier_);
+    // A silent node must leave time to try others.
+    call_.attempt_timeout = std::min(attempt_timeout, lease_->part(6));
+    const auto done = [outcome = outcome_](Done ended) { *outcome = std::move(ended.outcome); };
+    if (shared != nullptr)
+      session_.begin(call_, done);
+    else
+      session_.begin(call_, done, carrier_);
   }
 
   const std::shared_ptr<Renewer::Lease>& lease() const { return lease_; }
@@ -56,18 +63,22 @@ class Renewal {
   std::optional<machine::Outcome> advance() {
     session_.advance();
     // After an attempt without a response, the call's own error hides a refusal.
-    if (const auto& error = session_.last_error(); outcome_ && !*outcome_ && error)
+    const std::optional<machine::Outcome>& outcome = *outcome_;
+    if (const auto& error = session_.last_error(); outcome && !*outcome && error)
       return machine::Outcome(std::unexpected(*error));
-    return outcome_;
+    return outcome;
   }
 
  private:
   std::shared_ptr<Renewer::Lease> lease_;
   Call call_;
   ExchangeMessages messages_;
-  Session session_;
+  std::optional<Session> own_session_;
+  Session& session_;
   MethodCall carrier_;
-  std::optional<machine::Outcome> outcome_;
+  /// A call on a shared session can outlast this object.
+  std::shared_ptr<std::optional<machine::Outcome>> outcome_ =
+      std::make_shared<std::optional<machine::Outcome>>();
 };
 
 }  // namespace
@@ -75,8 +86,8 @@ class Renewal {
 /// The thread shares it, because the application's hook can destroy the client there.
 class Renewer::Schedule {
  public:
-  Schedule(std::shared_ptr<Endpoints> endpoints, Duration attempt_timeout)
-      : endpoints_(std::move(endpoints)), attempt_timeout_(attempt_timeout) {}
+  Schedule(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration attempt_timeout)
+      : endpoints_(std::move(endpoints)), routing_(routing), attempt_timeout_(attempt_timeout) {}
 
   /// Returns whether run() has to be called.
   bool add(const std::shared_ptr<Lease>& lease) {
@@ -96,11 +107,16 @@ class Renewer::Schedule {
   /// Returns when no lease is left.
   void run(const std::stop_token& stop) {
     EventQueue queue;
+    // It lasts from one renewal to the next, so that it learns the leader's address.
+    std::optional<Session> shared;
+    if (routing_ == Routing::Leader) shared.emplace(endpoints_, routing_, attempt_timeout_, &queue);
     std::list<Renewal> running;
     while (!stop.stop_requested()) {
       for (auto& lease : take_due())
-        running.emplace_back(std::move(lease), endpoints_, attempt_timeout_, queue);
+        running.emplace_back(std::move(lease), endpoints_, attempt_timeout_, queue,
+                             shared ? &*shared : nullptr);
       const std::uint64_t events = queue.event_count();
+      if (shared) shared->advance();
       running.remove_if([this](Renewal& it) { return advance(it); });
       // One renewal may have taken another's event from the queue.
       if (queue.event_count() == events && !wait(queue, running, stop)) return;
@@ -149,7 +165,8 @@ class Renewer::Schedule {
     lock.unlock();
     const std::stop_callback on_stop(stop, [&wake] { wake.request_stop(); });
     // A thread that polls would also do gRPC's work for the application's calls, and then have to wake them.
-    if (running.empty()) {
+    // But a session that goes to the leader may be verifying its address.
+    if (running.empty() && routing_ == Routing::Sticky) {
       sleep_until(due, wake.get_token());
       return true;
     }
@@ -161,6 +178,7 @@ class Renewer::Schedule {
   }
 
   const std::shared_ptr<Endpoints> endpoints_;
+  const Routing routing_;
   const Duration attempt_timeout_;
   std::mutex mutex_;
   /// By the time of their next renewal.
@@ -171,8 +189,8 @@ class Renewer::Schedule {
   std::stop_source wake_;
 };
 
-Renewer::Renewer(std::shared_ptr<Endpoints> endpoints, Duration attempt_timeout)
-    : schedule_(std::make_shared<Schedule>(std::move(endpoints), attempt_timeout)) {}
+Renewer::Renewer(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration attempt_timeout)
+    : schedule_(std::make_shared<Schedule>(std::move(endpoints), routing, attempt_timeout)) {}
 
 std::shared_ptr<Renewer::Lease> Renewer::start(Order order) {
   // If the thread cannot be started, the exception leaves no lease behind.

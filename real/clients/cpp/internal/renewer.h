@@ -9,6 +9,7 @@
 #include "core/client/held_lock.h"
 #include "real/clients/cpp/internal/background_tasks.h"
 #include "real/clients/cpp/internal/endpoints.h"
+#include "real/clients/cpp/internal/session.h"
 
 namespace pawl::client {
 
@@ -25,7 +26,7 @@ class Renewer {
   };
   struct Lease;
 
-  Renewer(std::shared_ptr<Endpoints> endpoints, Duration attempt_timeout);
+  Renewer(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration attempt_timeout);
 
   std::shared_ptr<Lease> start(Order order);
   /// After this, the order's functions are not called. It may be repeated.

@@ -63,7 +63,7 @@ class Transport {
 
   const std::shared_ptr<Endpoints>& endpoints() const { return endpoints_; }
   LossWitnesses& loss_witnesses() { return loss_witnesses_; }
-  /// Its calls never use the session of this transport.
+  /// It has sessions of its own, which go to the leader if that of this transport does.
   Renewer& renewer() { return renewer_; }
   /// For a call that begins now.
   RetryPolicy policy(const CallOptions& options) const;
@@ -102,7 +102,7 @@ class Transport {
   Duration attempt_timeout_;
   std::atomic<Duration> clock_offset_{};
   LossWitnesses loss_witnesses_;
-  Renewer renewer_{endpoints_, attempt_timeout_};
+  Renewer renewer_{endpoints_, session_ != nullptr ? Routing::Leader : Routing::Sticky, attempt_timeout_};
   BackgroundTasks background_;
 };
 
