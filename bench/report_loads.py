@@ -253,10 +253,10 @@ def fill_records(port: int, count: int = steady_state.WRITE_RECORDS_MAX) -> None
         pipe(port, (f"SET filler:{at % 1000:09} xxx KEY {key}" for at, key in enumerate(keys)))
 
 
-def against_redis(settings: Settings, node_count: int, groups: int | None = None) -> Iterator[Row]:
-    with running_pawl(settings, node_count, groups) as pawl, running_redis(node_count) as redis:
-        # Clients go to the primary of Redis, and so to the leader of a single group.
-        node = pawl.cluster.leader_of("key", 20) if groups is None else pawl.cluster.nodes[0]
+def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
+    with running_pawl(settings, node_count) as pawl, running_redis(node_count) as redis:
+        # Clients go to the primary of Redis, and so to pawl's leader.
+        node = pawl.cluster.leader_of("key", 20)
         servers = [(node.resp[1], pids_of(pawl)), redis]
 
         def memory(title: str, idle_seconds: float) -> Row:
@@ -287,6 +287,29 @@ def against_redis(settings: Settings, node_count: int, groups: int | None = None
             yield compare(f"`SET` on {count:,} keys", "set", 1, count, 20_000)
             yield compare(f"`GET` on {count:,} keys", "get", 16, count, 300_000)
             yield compare(f"`GET` on {count:,} keys", "get", 1, count, 30_000)
+
+
+def sixteen_groups(settings: Settings) -> Iterator[Row]:
+    with running_pawl(settings, groups=16) as many, running_pawl(settings, groups=1) as one:
+        def compare(title: str, measure: Callable[[etcd.Pawl], Figure]) -> Row:
+            return alternate(settings, title, lambda: measure(many), lambda: measure(one))
+
+        def redis_set(servers: etcd.Pawl, depth: int, per_second: int) -> Figure:
+            return redis_load(servers.cluster.leader_of("key", 20).resp[1], pids_of(servers), "set", depth, 100_000,
+                              int(per_second * settings.seconds))
+
+        def store(servers: etcd.Pawl, workload: str, keys: int) -> list[object]:
+            return [settings.programs / "store_load", "pawl-unary", workload, "--seconds", settings.seconds,
+                    "--endpoints", servers.cluster.endpoints, "--keys", keys,
+                    *["--prefix", "account-", "--across-groups", 16] * (workload != "put")]
+
+        yield compare("Redis `SET`", lambda it: redis_set(it, 1, 20_000))
+        yield compare("Redis `SET`, pipelined", lambda it: redis_set(it, 16, 100_000))
+        for servers in many, one:
+            run(*store(servers, "open-accounts", 10_000))
+        for title, workload, keys in (("gRPC put", "put", 10_000), ("Transfer", "transfer", 10_000),
+                                      ("Transfer among 10 hot accounts, in one request", "move", 10)):
+            yield compare(title, lambda it: timed(settings, pids_of(it), *store(it, workload, keys)))
 
 
 @contextlib.contextmanager

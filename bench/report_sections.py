@@ -76,10 +76,10 @@ PAGE_SECTIONS = {
                          "The Redis protocol on one node, against one Redis."),
     "redis": Section(with_sizes(functools.partial(report_loads.against_redis, node_count=3)), REDIS, "Redis",
                      "The Redis protocol on three nodes, against a Redis with two replicas."),
-    "redis-16-groups": Section(with_sizes(functools.partial(report_loads.against_redis, node_count=3, groups=16)),
-                               REDIS, "Redis", "The same with --groups 16, through one node."),
     "etcd": Section(with_sizes(report_loads.etcd_api), ETCD, "etcd", "The etcd API against etcd."),
     "grpc": Section(parts_of(report_loads.native_api), [*GRPC, "redis-cli"], "etcd", "The gRPC API against etcd."),
+    "groups": Section(parts_of(report_loads.sixteen_groups), [*REDIS_TOOLS, "store_load"], "One group",
+                      "Three nodes with --groups 16, against three with one group."),
 }
 SECTIONS = {
     **PAGE_SECTIONS,
