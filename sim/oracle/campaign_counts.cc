@@ -15,9 +15,9 @@ constexpr std::uint64_t kAnsweredPercentMin = 5;
 
 /// The names identify these counts, also in the result files of shards.
 std::string_view prefix_of(Counted what) {
-  constexpr std::array<std::string_view, 6> kPrefixes{
-      "answered calls: ",     "unanswered calls: ", "ended commands: ",
-      "faults that struck: ", "restarts: ",         "unfinished drivers: "};
+  constexpr std::array kPrefixes{
+      "answered calls: ",     "unanswered calls: ", "ended commands: ", "faults that struck: ", "restarts: ",
+      "unfinished drivers: ", "failovers: ",        "shown leaders: ",  "aimless faults: "};
   return kPrefixes[static_cast<std::size_t>(what)];
 }
 
@@ -31,6 +31,26 @@ std::string counts_text(std::string_view noun, const std::vector<NamedCount>& co
   }
   return fmt::format("{} {}{}{}", total, noun, total == 1 ? "" : "s",
                      parts.empty() ? "" : " (" + parts + ')');
+}
+
+std::string failover_text(const std::vector<Floor>& totals) {
+  if (!is_counted(Counted::Failovers, totals)) return {};
+  std::uint64_t total = 0;
+  for (const NamedCount& each : counts_of(Counted::Failovers, totals)) total += each.count;
+  return fmt::format("; {} failover{}", total, total == 1 ? "" : "s");
+}
+
+/// Leaves out the kinds that have struck in other runs.
+std::string aimless_text(const std::vector<Floor>& totals) {
+  const std::vector<NamedCount> struck = counts_of(Counted::Faults, totals);
+  std::string text;
+  for (const auto& [name, count] : counts_of(Counted::AimlessFaults, totals)) {
+    const std::size_t colon = name.find(": ");
+    if (colon != std::string_view::npos &&
+        std::ranges::count(struck, name.substr(0, colon), &NamedCount::name) == 0)
+      text += fmt::format("; {}", name.substr(colon + 2));
+  }
+  return text;
 }
 
 }  // namespace
@@ -50,6 +70,14 @@ std::vector<NamedCount> counts_of(Counted what, const std::vector<Floor>& totals
     if (floor.is > 0 && floor.what.starts_with(prefix_of(what)))
       counts.push_back({floor.what.substr(prefix_of(what).size()), floor.is});
   return counts;
+}
+
+std::vector<std::string_view> names_at_zero(Counted what, const std::vector<Floor>& totals) {
+  std::vector<std::string_view> names;
+  for (const Floor& floor : totals)
+    if (floor.is == 0 && floor.what.starts_with(prefix_of(what)))
+      names.push_back(floor.what.substr(prefix_of(what).size()));
+  return names;
 }
 
 std::string rarely_answered(const std::vector<Floor>& totals) {
@@ -73,12 +101,12 @@ std::string evidence_summary(const std::vector<Floor>& totals) {
   const auto restarts = counts_of(Counted::Restarts, totals);
   // Each run of real programs counts its restarts, even if it has none.
   if (!is_counted(Counted::Restarts, totals)) return {};
-  return fmt::format("checked {}{} under {}{}", counts_text("call", calls),
-                     commands.empty() ? "" : " and " + counts_text("exit code", commands),
-                     counts_text("fault", counts_of(Counted::Faults, totals)),
-                     restarts.empty()
-                         ? ""
-                         : fmt::format("; {} after a server's own exit", counts_text("restart", restarts)));
+  return fmt::format(
+      "checked {}{} under {}{}{}{}", counts_text("call", calls),
+      commands.empty() ? "" : " and " + counts_text("exit code", commands),
+      counts_text("fault", counts_of(Counted::Faults, totals)), failover_text(totals),
+      restarts.empty() ? "" : fmt::format("; {} after a server's own exit", counts_text("restart", restarts)),
+      aimless_text(totals));
 }
 
 }  // namespace pawl::sim

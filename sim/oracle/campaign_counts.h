@@ -23,6 +23,12 @@ enum class Counted : std::uint8_t {
   Restarts,
   /// By host: runs in which a driver was stopped before its end.
   UnfinishedDrivers,
+  /// Only of runs in which some server was known to lead.
+  Failovers,
+  /// By the first host of a block with `leader`: runs in which one of its servers showed that sign.
+  ShownLeaders,
+  /// By "KIND: SENTENCE": runs in which a kind of fault had nothing to strike, and why.
+  AimlessFaults,
 };
 
 Floor campaign_count(Counted what, std::string_view name, std::uint64_t count);
@@ -36,9 +42,11 @@ struct NamedCount {
 bool is_counted(Counted what, const std::vector<Floor>& totals);
 /// Those above 0.
 std::vector<NamedCount> counts_of(Counted what, const std::vector<Floor>& totals);
+/// Those that runs have counted, but always as 0.
+std::vector<std::string_view> names_at_zero(Counted what, const std::vector<Floor>& totals);
 /// Describes a kind of call that was almost never answered. Empty if there is none.
 std::string rarely_answered(const std::vector<Floor>& totals);
-/// The calls, commands, faults and restarts, in one line. Empty if the runs count none of these.
+/// The calls, commands, faults, failovers and restarts, in one line. Empty if the runs count none of these.
 std::string evidence_summary(const std::vector<Floor>& totals);
 
 }  // namespace pawl::sim

@@ -52,6 +52,11 @@ std::vector<std::string> campaign_warnings(const std::vector<Floor>& totals) {
         fmt::format("{} was stopped before its end in {} of the runs; give its block a larger `timeout_ms`, "
                     "or `endless: true` if it is only load",
                     driver, count));
+  for (const std::string_view host : names_at_zero(Counted::ShownLeaders, totals))
+    warnings.push_back(
+        fmt::format("no server in the block of {} ever showed its `leader` sign, so no fault was aimed by "
+                    "it; compare the sign with the logs that --keep saves",
+                    host));
   return warnings;
 }
 

@@ -104,6 +104,8 @@ std::string_view name_of(FaultKind kind);
 
 inline constexpr std::string_view kAnyMessageType = "*";
 
+class FaultGuide;
+
 struct FaultPlan {
   FaultKind kind = FaultKind::Crash;
   /// The how-manieth of its kind in the file, from 1.
@@ -126,6 +128,8 @@ struct FaultPlan {
   /// The hosts that the scenario names for it, and their numbers, which the system sets. Empty: any.
   std::vector<std::string> host_names{};
   std::vector<std::uint32_t> hosts{};
+  /// The system may set it. It must outlive the run.
+  FaultGuide* guide = nullptr;
 
   bool waits_for_a_step() const { return !points.empty() || !message_types.empty(); }
 };

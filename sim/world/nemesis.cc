@@ -6,9 +6,23 @@
 #include <utility>
 
 #include "sim/base/strikes.h"
+#include "sim/world/fault_guide.h"
 #include "sim/world/fault_text.h"
 
 namespace pawl::sim {
+namespace {
+
+HostId known_leader(const FaultPlan& plan, const Victims& hosts) {
+  const HostId leader = hosts.leader();
+  return leader == kNoHost && plan.guide != nullptr ? plan.guide->leader() : leader;
+}
+
+HostId leader_or_stand_in(const FaultPlan& plan, const Victims& hosts, Stream& choices) {
+  const HostId leader = known_leader(plan, hosts);
+  return leader == kNoHost && plan.guide != nullptr ? plan.guide->stand_in(choices) : leader;
+}
+
+}  // namespace
 
 Nemesis::Nemesis(const Parts& parts)
     : parts_(parts), traps_(parts.queue, [this](std::uint32_t fault, const Traps::Catch& caught) {
@@ -78,13 +92,14 @@ void Nemesis::strike(std::uint32_t index) {
     parts_.hosts.copy_folder(actor.host);
     return plan_next(index, lasts);
   }
+  const auto leader = [&] { return leader_or_stand_in(*actor.plan, parts_.hosts, *actor.choices); };
   bool happened = false;
   switch (actor.plan->kind) {
     case FaultKind::Partition: happened = cut_halves(actor); break;
     case FaultKind::OneWay: happened = cut_one_way(actor); break;
     case FaultKind::IsolateLeader: happened = isolate_leader(actor); break;
     case FaultKind::Crash: happened = crash(actor, any_host(actor), lasts); break;
-    case FaultKind::KillLeader: happened = crash(actor, parts_.hosts.leader(), lasts); break;
+    case FaultKind::KillLeader: happened = crash(actor, leader(), lasts); break;
     case FaultKind::CrashAll: happened = crash_all(actor, lasts); break;
     case FaultKind::SlowDisk:
     case FaultKind::HungDisk: happened = disturb_disk(actor); break;
@@ -112,6 +127,7 @@ void Nemesis::strike(std::uint32_t index) {
   if (happened && actor.plan->kind == FaultKind::FullDisk) tell_room();
   // There was nobody to strike: try again soon.
   if (!happened) return plan_next(index, actor.choices->millis("fault.again", {10, 200}, Quiet::Most));
+  if (actor.plan->guide != nullptr) actor.plan->guide->on_fault(lasts);
   actor.occurrence = story_.size();
   story_.push_back({actor.plan->kind, actor.host, parts_.queue.now()});
   parts_.trace.fault_began(parts_.queue.now(), index, actor.host, name_of(actor.plan->kind), lasts);
@@ -223,14 +239,14 @@ HostId Nemesis::any_host(Actor& actor) {
   if (actor.trapped.host != kNoHost) return actor.trapped.host;
   if (const std::vector<std::uint32_t>& named = actor.plan->hosts; !named.empty())
     return HostId{named[actor.choices->choose("fault.node", named.size())]};
-  const HostId leader = parts_.hosts.leader();
+  const HostId leader = known_leader(*actor.plan, parts_.hosts);
   if (leader != kNoHost && actor.choices->chance("fault.takes_leader", actor.plan->leader_ppm)) return leader;
   return HostId{1 + actor.choices->choose("fault.node", parts_.hosts.size())};
 }
 
 /// A fault that names its hosts does not prefer the leader.
 HostId Nemesis::leader_for(const Actor& actor) const {
-  return actor.plan->hosts.empty() ? parts_.hosts.leader() : kNoHost;
+  return actor.plan->hosts.empty() ? known_leader(*actor.plan, parts_.hosts) : kNoHost;
 }
 
 bool Nemesis::cut_halves(Actor& actor) {
@@ -267,8 +283,11 @@ bool Nemesis::cut_one_way(Actor& actor) {
 }
 
 bool Nemesis::isolate_leader(Actor& actor) {
-  const HostId leader = actor.trapped.host != kNoHost ? actor.trapped.host : parts_.hosts.leader();
-  if (leader == kNoHost || parts_.hosts.size() < 2) return false;
+  if (parts_.hosts.size() < 2) return false;
+  const HostId leader = actor.trapped.host != kNoHost
+                            ? actor.trapped.host
+                            : leader_or_stand_in(*actor.plan, parts_.hosts, *actor.choices);
+  if (leader == kNoHost) return false;
   actor.host = leader;
   // Aimed at a message it cuts both ways, which lets the others go on without the node. ONE_WAY does the
   // rest.
@@ -341,7 +360,7 @@ bool Nemesis::disturb_disk(Actor& actor) {
 bool Nemesis::fill_disk(Actor& actor) {
   constexpr std::uint64_t kLittle = 1U << 29U;
   const std::uint64_t way = actor.plan->hosts.empty() ? actor.choices->choose("fault.way", 3) : 0;
-  actor.host = way == 0 ? any_host(actor) : way == 1 ? parts_.hosts.leader() : kNoHost;
+  actor.host = way == 0 ? any_host(actor) : way == 1 ? leader_for(actor) : kNoHost;
   actor.room_bytes = actor.choices->chance("fault.little", 250'000) ? kLittle : 0;
   return way == 2 || actor.host != kNoHost;
 }

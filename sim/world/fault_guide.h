@@ -1,0 +1,21 @@
+#pragma once
+// What a system can tell the nemesis about a run beyond the standing of its nodes.
+
+#include "sim/choice/stream.h"
+#include "sim/system/system.h"
+
+namespace pawl::sim {
+
+class FaultGuide {
+ public:
+  virtual ~FaultGuide() = default;
+
+  /// Asked if no node's standing says that it leads. May be kNoHost.
+  virtual HostId leader() const = 0;
+  /// Whom a fault that needs a leader strikes while there is none. kNoHost: it waits for one.
+  virtual HostId stand_in(Stream& choices) = 0;
+  /// A fault has begun.
+  virtual void on_fault(Duration lasts) = 0;
+};
+
+}  // namespace pawl::sim
