@@ -16,8 +16,9 @@ constexpr std::uint64_t kAnsweredPercentMin = 5;
 /// The names identify these counts, also in the result files of shards.
 std::string_view prefix_of(Counted what) {
   constexpr std::array kPrefixes{
-      "answered calls: ",     "unanswered calls: ", "ended commands: ", "faults that struck: ", "restarts: ",
-      "unfinished drivers: ", "failovers: ",        "shown leaders: ",  "aimless faults: "};
+      "answered calls: ", "unanswered calls: ",   "ended commands: ", "faults that struck: ",
+      "restarts: ",       "unfinished drivers: ", "failovers: ",      "shown leaders: ",
+      "aimless faults: ", "runs of the kind: "};
   return kPrefixes[static_cast<std::size_t>(what)];
 }
 
@@ -99,12 +100,14 @@ std::string evidence_summary(const std::vector<Floor>& totals) {
   const auto calls = counts_of(Counted::AnsweredCalls, totals);
   const auto commands = counts_of(Counted::EndedCommands, totals);
   const auto restarts = counts_of(Counted::Restarts, totals);
+  const auto runs = counts_of(Counted::Runs, totals);
   // Each run of real programs counts its restarts, even if it has none.
   if (!is_counted(Counted::Restarts, totals)) return {};
   return fmt::format(
-      "checked {}{} under {}{}{}{}", counts_text("call", calls),
+      "checked {}{} under {}{}{}{}{}", counts_text("call", calls),
       commands.empty() ? "" : " and " + counts_text("exit code", commands),
-      counts_text("fault", counts_of(Counted::Faults, totals)), failover_text(totals),
+      counts_text("fault", counts_of(Counted::Faults, totals)),
+      runs.empty() ? "" : " in " + counts_text("run", runs), failover_text(totals),
       restarts.empty() ? "" : fmt::format("; {} after a server's own exit", counts_text("restart", restarts)),
       aimless_text(totals));
 }

@@ -29,6 +29,8 @@ enum class Counted : std::uint8_t {
   ShownLeaders,
   /// By "KIND: SENTENCE": runs in which a kind of fault had nothing to strike, and why.
   AimlessFaults,
+  /// By kind of run.
+  Runs,
 };
 
 Floor campaign_count(Counted what, std::string_view name, std::uint64_t count);
@@ -46,7 +48,8 @@ std::vector<NamedCount> counts_of(Counted what, const std::vector<Floor>& totals
 std::vector<std::string_view> names_at_zero(Counted what, const std::vector<Floor>& totals);
 /// Describes a kind of call that was almost never answered. Empty if there is none.
 std::string rarely_answered(const std::vector<Floor>& totals);
-/// The calls, commands, faults, failovers and restarts, in one line. Empty if the runs count none of these.
+/// The calls, commands, faults, runs, failovers and restarts, in one line. Empty if the runs count none of
+/// these.
 std::string evidence_summary(const std::vector<Floor>& totals);
 
 }  // namespace pawl::sim

@@ -62,10 +62,10 @@ Complaint check_external_fields(const proto::PlainScenario& scenario, const Spot
                        scenario.has_consistency_models() || scenario.has_cpus() || scenario.has_file_system();
   const bool has_servers = !scenario.server().empty() || scenario.has_setup() || !scenario.driver().empty() ||
                            scenario.has_check() || !scenario.action().empty() || scenario.has_start_time() ||
-                           scenario.has_all_faults();
+                           scenario.has_all_faults() || scenario.has_mix();
   if (has_servers && !words.has_servers)
     return complaint_at(top, "title", -1,
-                        "server, setup, driver, check, action, start_time and all_faults are only for "
+                        "server, setup, driver, check, action, start_time, all_faults and mix are only for "
                         "scenarios of real servers");
   if (!scenario.at_site().empty() && !words.has_external_nodes)
     return complaint_at(top, "at_site", 0, "at_site is only for scenarios of real programs");

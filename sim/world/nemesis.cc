@@ -73,6 +73,9 @@ bool Nemesis::waits_for_burst(std::uint32_t index) {
 void Nemesis::happens(const Event& event) {
   if (is_over_ || (event.kind == EventKind::FaultBegins && waits_for_burst(event.slot))) return;
   Actor& actor = actors_[event.slot];
+  if (event.kind == EventKind::FaultBegins && actor.plan->guide != nullptr &&
+      actor.plan->guide->delays_faults())
+    return plan_next(event.slot, actor.choices->millis("fault.delay", {50, 1'000}, Quiet::Most));
   if (event.kind == EventKind::FaultBegins)
     return actor.plan->waits_for_a_step() ? traps_.set(event.slot, *actor.plan, *actor.choices)
                                           : strike(event.slot);
@@ -127,7 +130,7 @@ void Nemesis::strike(std::uint32_t index) {
   if (happened && actor.plan->kind == FaultKind::FullDisk) tell_room();
   // There was nobody to strike: try again soon.
   if (!happened) return plan_next(index, actor.choices->millis("fault.again", {10, 200}, Quiet::Most));
-  if (actor.plan->guide != nullptr) actor.plan->guide->on_fault(lasts);
+  if (actor.plan->guide != nullptr) actor.plan->guide->on_fault();
   actor.occurrence = story_.size();
   story_.push_back({actor.plan->kind, actor.host, parts_.queue.now()});
   parts_.trace.fault_began(parts_.queue.now(), index, actor.host, name_of(actor.plan->kind), lasts);

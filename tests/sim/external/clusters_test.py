@@ -18,11 +18,11 @@ def fault(kind, every_ms, lasts_ms):
 
 
 class ClusterTest(SimTest):
-    def scenario(self, *blocks, hosts=2, mode="sound", server="", driver="count: 2 interval_ms: 400"):
+    def scenario(self, *blocks, hosts=2, mode="sound", first="", server="", driver="count: 2 interval_ms: 400"):
         shutil.copy(HERE / "standby.pl", self.directory)
         names = ", ".join(f'"n{n + 1}"' for n in range(hosts))
         (self.directory / "s.textproto").write_text(f"""title: "t"
-            server {{ hosts: [{names}] command: "exec perl standby.pl {mode}" files: "standby.pl" {server} }}
+            server {{ hosts: [{names}] command: "{first} exec perl standby.pl {mode}" files: "standby.pl" {server} }}
             driver {{ workload: "unique-ids" client: "exec perl standby.pl client" files: "standby.pl" {driver} }}
             """ + "\n".join(blocks))
 
@@ -68,6 +68,57 @@ class Leaders(ClusterTest):
 
     def test_an_empty_sign_is_refused(self):
         self.refuses("leader: give a part of one line", server="leader {}")
+
+
+def outage(ms):
+    return f"mix {{ outage_percent: 100 outage_ms {{ min: {ms} max: {ms} }} }}"
+
+
+class Kinds(ClusterTest):
+    def test_an_outage_is_one_fault_with_slow_clients(self):
+        self.scenario("all_faults: true", outage(20000), driver="count: 1 interval_ms: 100", hosts=1)
+        trace = self.trace()
+        self.assertEqual(["20000"], re.findall(r"FAULT \S+ for (\d+) ms", trace))
+        self.assertLess(int(re.search(r"calls (\d+)", trace)[1]), 120)
+
+    def test_a_calm_run_has_more_and_faster_clients(self):
+        for count, clients in ("", 6), ("count: 2", 2):
+            with self.subTest(count):
+                self.scenario("all_faults: true mix { calm_percent: 100 } span { warmup_ms: 0 faults_ms: 300 }",
+                              "network { delay_us { min: 200 max: 300 } }", driver=count, hosts=1)
+                trace = self.trace("--nemesis crash")
+                self.assertNotIn("FAULT", trace)
+                self.assertEqual(clients, len(set(re.findall(r" (c\d) runs: ", trace))))
+                self.assertGreater(int(re.search(r"calls (\d+)", trace)[1]), clients * 30)
+
+    def test_outages_fit_into_a_length_that_is_set(self):
+        self.scenario("all_faults: true mix { calm_percent: 0 }", hosts=1, driver="count: 1 interval_ms: 1000")
+        self.summary("--runs 8 --time-limit 12", says=r"in 8 runs \(\d with a long outage, \d with a storm\)")
+        self.assertNotIn("outage", self.summary("--runs 8 --time-limit 2"))
+
+    def test_paced_faults_leave_the_service_time(self):
+        for percent, is_warned in (0, True), (100, False):
+            self.scenario(fault("PAUSE", 100, 1500), f"mix {{ paced_percent: {percent} }} span {{ faults_ms: 8000 }}",
+                          hosts=1, driver="count: 1 interval_ms: 200")
+            self.assertEqual(is_warned, "was unavailable" in self.summary(says=r"under [2-9] faults"))
+
+    def test_a_synced_start_keeps_the_files_of_the_first_start(self):
+        for percent, code in (0, 1), (100, 0):
+            self.scenario("fault { kind: CRASH aim: NOW every_ms { min: 200 max: 300 } lasts_ms { min: 1 max: 1 } }",
+                          f"mix {{ synced_percent: {percent} }} span {{ faults_ms: 500 }}", hosts=1,
+                          first="[ $PAWL_START = 1 ] && sleep 0.1 && echo 1 > id; test -s id || exit 3;")
+            self.summary("--runs 3", code=code)
+
+    def test_shares_above_all_runs_are_refused(self):
+        self.refuses("add up to more than 100", "mix { calm_percent: 60 outage_percent: 60 }")
+
+
+class Defaults(ClusterTest):
+    def test_all_faults_find_a_failover_that_repeats_ids(self):
+        self.scenario("all_faults: true", mode="faulty", server=BY_LOG)
+        self.fails("s.textproto --runs 40", (), "twice|duplicate")
+        self.scenario("all_faults: true", server=BY_LOG)
+        self.summary("--runs 40", says=r"\d calm, \d+ with a long outage, \d+ with a storm\); \d+ failovers")
 
 
 if __name__ == "__main__":
