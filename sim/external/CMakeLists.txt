@@ -29,7 +29,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   add_sources(linux linux/files async_io disk_calls file_attributes file_locks file_names file_rows file_status
               file_watches files listings named_pipes paths)
   add_sources(linux linux/sockets datagrams interfaces local_sockets socket_addresses socket_options socket_refusal
-              socket_rows sockets)
+              socket_rows socket_tables sockets)
   add_sources(linux linux/machine machine machine_rows proc_files resource_limits scheduling system_files)
   add_sources(linux linux/code call_stacks cpuid_trap elf_file frame_rules function_names instructions loader
               random_sites relocation)
@@ -71,8 +71,8 @@ add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest run all_faults cluster cluster_host cluster_run driver_history host_sites leader_watch loss_log
             member_watch own_limits run_results run_style server_guide service_watch site_nemesis site_table system
             traffic workload_run)
-add_sources(rest cli cluster_reader command command_line consistency_models flags init_verb node_directories
-            scenario server_guess shared_fields test_verb workload_reader)
+add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
+            node_directories scenario server_guess shared_fields test_verb workload_reader)
 pawl_library(pawl_sim_external ${rest}
   LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
 # It instantiates the simulator's templates, which is most of the compile time.
