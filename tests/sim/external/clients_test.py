@@ -82,10 +82,22 @@ class Quick(ClientsTest):
         self.sim("init store", command, 73, "store.textproto exists already")
         self.assertEqual(before, (self.directory / "store.textproto").read_text())
 
+    def test_init_writes_a_cluster(self):
+        shutil.copy(HERE / "small_stores.py", self.directory)
+        (self.directory / "peers.conf").write_text("$INDEX of $PEERS\n")
+        script = f'echo "$0" $(cat "$1"); exec {shlex.join(PYTHON)} "$2" memcached'
+        self.sim("init three --hosts 3 --peer '$INDEX=$HOST:7'",
+                 ["sh", "-c", script, '$HOST/$PEERS `"$HOME', "peers.conf", "small_stores.py"], says="ports: 8000")
+        self.sim("replay three.textproto --nemesis none --stop-at-step 60", code=2,
+                 says=re.escape('n2 log: n2/1=n1:7,2=n2:7,3=n3:7 `"$HOME 2 of 1=n1:7,2=n2:7,3=n3:7'))
+
     def test_init_refuses_what_cannot_work(self):
         for flags, command, code, says in (
                 ("", (), 64, "give the server's command"),
                 ("oracle", (), 64, "name one of: .*postgresql"),
+                ("etcd --hosts 5", (), 64, "give the server's command"),
+                ("--hosts 0", ["true"], 64, "--hosts"),
+                ("--hosts 3 --peer db:7", ["true"], 65, "peer: give the address of one host"),
                 ("", ["no-such-server"], 64, "not found in PATH"),
                 ("--client postgress", ["true"], 64, "neither a program nor one of: .*postgres"),
                 ("--client etcd --workload bank", ["true"], 64, "the etcd client has no workload bank"),
