@@ -68,9 +68,9 @@ pawl_library(pawl_sim_embedded ${embedded_source} ${voidstar_source})
 add_sources(rest host antithesis gap_list host host_machine host_record preparation running_command templates
             thread_choices)
 add_sources(rest clients client_pipe shipped_clients)
-add_sources(rest run all_faults cluster cluster_host cluster_run driver_history host_sites leader_watch loss_log
-            member_watch own_limits run_results run_style server_guide service_watch site_nemesis site_table system
-            traffic workload_run)
+add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites leader_watch
+            loss_log member_watch own_limits run_results run_style server_guide service_watch site_nemesis site_table
+            system traffic workload_run)
 add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
             node_directories scenario server_guess shared_fields test_verb workload_reader)
 pawl_library(pawl_sim_external ${rest}

@@ -14,6 +14,8 @@ class FaultGuide {
   virtual HostId leader() const = 0;
   /// Whom a fault that needs a leader strikes while there is none. kNoHost: it waits for one.
   virtual HostId stand_in(Stream& choices) = 0;
+  /// A fault strikes it only if it names it. One host at least is not spared.
+  virtual bool spares(HostId host) const = 0;
   /// Whether a fault that is due must wait. It is then tried again within a second.
   virtual bool delays_faults() const = 0;
   /// A fault has begun.

@@ -12,9 +12,14 @@
 namespace pawl::sim {
 namespace {
 
+bool is_spared(const FaultPlan& plan, HostId host) {
+  return plan.guide != nullptr && plan.hosts.empty() && plan.guide->spares(host);
+}
+
 HostId known_leader(const FaultPlan& plan, const Victims& hosts) {
   const HostId leader = hosts.leader();
-  return leader == kNoHost && plan.guide != nullptr ? plan.guide->leader() : leader;
+  if (leader != kNoHost && !is_spared(plan, leader)) return leader;
+  return plan.guide != nullptr ? plan.guide->leader() : kNoHost;
 }
 
 HostId leader_or_stand_in(const FaultPlan& plan, const Victims& hosts, Stream& choices) {
@@ -188,7 +193,7 @@ void Nemesis::tell_room() {
     std::uint64_t bytes = UINT64_MAX;
     for (const Actor& actor : actors_)
       if (actor.stands && actor.plan->kind == FaultKind::FullDisk &&
-          (actor.host == kNoHost || actor.host == HostId{n}))
+          (actor.host == kNoHost || actor.host == HostId{n}) && !is_spared(*actor.plan, HostId{n}))
         bytes = std::min(bytes, actor.room_bytes);
     parts_.hosts.set_room(HostId{n}, bytes);
   }
@@ -244,7 +249,10 @@ HostId Nemesis::any_host(Actor& actor) {
     return HostId{named[actor.choices->choose("fault.node", named.size())]};
   const HostId leader = known_leader(*actor.plan, parts_.hosts);
   if (leader != kNoHost && actor.choices->chance("fault.takes_leader", actor.plan->leader_ppm)) return leader;
-  return HostId{1 + actor.choices->choose("fault.node", parts_.hosts.size())};
+  std::vector<HostId> hosts;
+  for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n)
+    if (!is_spared(*actor.plan, HostId{n})) hosts.push_back(HostId{n});
+  return hosts[actor.choices->choose("fault.node", hosts.size())];
 }
 
 /// A fault that names its hosts does not prefer the leader.
@@ -341,7 +349,7 @@ bool Nemesis::crash_all(Actor& actor, Duration down) {
   for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n) {
     // They come back one after another.
     const Duration apart = actor.choices->millis("fault.apart", {0, 300}, Quiet::Least);
-    parts_.hosts.kill(HostId{n}, down + apart);
+    if (!is_spared(*actor.plan, HostId{n})) parts_.hosts.kill(HostId{n}, down + apart);
   }
   std::uint32_t left_count = 0;
   for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n)

@@ -121,5 +121,62 @@ class Defaults(ClusterTest):
         self.summary("--runs 40", says=r"\d calm, \d+ with a long outage, \d+ with a storm\); \d+ failovers")
 
 
+def action(host, command, fields):
+    return f'action {{ host: {host} live: true command: "{command}" {fields} }}'
+
+
+class Actions(ClusterTest):
+    def test_members_come_and_go_in_order_and_the_clients_follow(self):
+        self.scenario(action('"n1"', "echo adding; sleep 1; echo added", 'at_random: true adds: "n3"'),
+                      action('["n2", "n3"]', "echo removing", 'at_random: true removes: "n2"'),
+                      "span { warmup_ms: 500 faults_ms: 500 }", hosts=3)
+        events = re.findall(r"(n\d) (runs|gets SIGTERM|log: add\w+|log: removing)", self.trace())
+        self.assertEqual([("n1", "log: adding"), ("n1", "log: added")], events[2:4])
+        self.assertEqual([("n2", "gets SIGTERM"), ("n3", "log: removing"), ("n3", "runs")], sorted(events[4:]))
+        trace = self.trace()
+        self.assertRegex(trace, r"c\d -> n3")
+        self.assertNotRegex(trace.partition("n2 gets SIGTERM")[2], r"c\d -> n2: .*SYN")
+
+    def test_a_run_without_the_action_never_starts_the_server(self):
+        self.scenario('action { host: "n2" at_random: true runs_percent: 0 adds: "n2" }', fault("KILL_PROCESS", 200, 1),
+                      "span { faults_ms: 1000 }")
+        trace = self.trace()
+        self.assertNotIn("n2 runs", trace)
+        self.assertEqual({"n1"}, set(victims(trace, "kill-process")))
+
+    def test_a_live_command_recurs_beside_its_server(self):
+        self.scenario(action('["n1", "n2"]', "pgrep -c perl", "every_ms { min: 100 max: 200 }"),
+                      "span { faults_ms: 2000 }")
+        trace = self.trace()
+        self.assertEqual({"n1", "n2"}, set(re.findall(r"(n\d) log: 1\n", trace)))
+        self.assertEqual(2, len(re.findall(r"n\d runs: ", trace)))
+
+    def test_a_live_command_is_tried_until_it_succeeds(self):
+        for command, code, says in (("test -n \\\"$PAWL_INTERRUPTED\\\"", 0, "status 1, and is tried again"),
+                                    ("test -e once || { touch once; sleep 999; }", 0, "the action is killed"),
+                                    ("echo no quorum; false", 1, "exit-status .*n1 did not complete .*no quorum")):
+            with self.subTest(command):
+                self.scenario(action('"n1"', command, ""), "span { faults_ms: 500 }", hosts=1,
+                              driver="count: 1 interval_ms: 2000")
+                self.trace(code=code, says=says)
+
+    def test_a_spared_host_is_struck_only_by_name(self):
+        faults = [fault(kind, 300, 10) for kind in ("CRASH_ALL", "KILL_LEADER", "PAUSE", "KILL_PROCESS")]
+        self.scenario(*faults, fault('CLOCK_JUMP hosts: "n1" jump_ms { min: 1 max: 1 }', 300, 10),
+                      'mix { spare: "n1" } span { faults_ms: 1500 }', server=BY_LOG)
+        trace = self.trace()
+        self.assertEqual({"clock-jump"}, set(re.findall(r"n1 FAULT (\S+)", trace)))
+        self.assertEqual(1, trace.count("n1 runs: "))
+
+    def test_mistakes_are_named(self):
+        for block, says in (('action { host: "n1" live: true }', "a live one needs a command"),
+                            (action('"n1"', "true", "at_ms: 5 at_random: true"), "only one of at_ms"),
+                            (action('"n1"', "true", 'every_ms { min: 1 max: 9 } adds: "n2"'), "only once"),
+                            (action('"n1"', "true", 'adds: "c1"'), 'adds: no server has the host "c1"'),
+                            ('action { live: true command: "true" } check { command: "true" }', "need a host"),
+                            ('mix { spare: ["n1", "n2"] }', "leaves no server for the faults")):
+            self.refuses(says, block)
+
+
 if __name__ == "__main__":
     main()
