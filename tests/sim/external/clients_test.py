@@ -13,6 +13,7 @@ from harness import EXAMPLES, HERE, PYTHON, SHIPPED_CLIENTS, SIM, SimTest, main 
 
 PASSES = " 0 violations, 0 unknown"
 SHORT = "span { warmup_ms: 200 faults_ms: 1500 }"
+BRIEF = "span { warmup_ms: 0 faults_ms: 600 }"
 KILLS = "fault { kind: KILL_PROCESS every_ms { min: 500 max: 1000 } lasts_ms { min: 20 max: 100 } }"
 RESETS = "fault { kind: RESET every_ms { min: 20 max: 60 } lasts_ms { min: 1 max: 1 } }"
 POSTGRES = "/usr/lib/postgresql/*/bin"
@@ -25,6 +26,7 @@ HTTP_TEMPLATES = {
     "queue": {"enqueue": URL + "/add {value}", "dequeue": URL + "/dequeue"},
 }
 HTTP_TEMPLATES["cas-register"] = HTTP_TEMPLATES["register"] | {"cas": URL + '/cas/{key}/{from} {"value": "{to}"}'}
+HTTP_TEMPLATES["delete-register"] = HTTP_TEMPLATES["register"] | {"delete": URL + "/delete/{key}"}
 
 
 def server(command, fields=""):
@@ -150,6 +152,25 @@ class Quick(ClientsTest):
         outcomes = re.findall(r":type :(ok|info|fail)", (self.directory / "h.edn").read_text())
         self.assertEqual(["ok", "ok", "info", "ok", "info", "ok"], outcomes[:6])
 
+    def test_deletes_must_take_effect(self):
+        client = driver("delete-register", "http", "count: 1 interval_ms: 20")
+        self.scenario(small_store("http"), client, BRIEF)
+        self.scenario(small_store("http"), client.replace("/delete/", "/delete/other"), BRIEF, code=1,
+                      says="not linearizable")
+
+    def test_the_http_client_takes_values_out_of_json(self):
+        for path, code, says in ("rows.0?.value", 0, PASSES), ("rows.0.valeu", 65, "at fault.* no valeu in"):
+            client = driver("register", "http", "count: 1")
+            client = client.replace("/read/{key}'", f"/rows/{{key}}' --read-json {path}")
+            self.scenario(small_store("http"), client, BRIEF, code=code, says=says)
+
+    def test_a_log_must_show_each_change_once_and_in_order(self):
+        shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
+        blocks = server("redis-server"), driver("kafka", "redis", 'count: 1 interval_ms: 10 files: "redis_client.py"')
+        self.scenario(*blocks, BRIEF)
+        self.edit("redis_client.py", 'f"0-{offset}"', 'f"0-{offset + 1}"')
+        self.scenario(*blocks, BRIEF, code=1, says="not valid")
+
     def test_mistakes_in_a_driver_block_are_named(self):
         for block, says in (
                 ('driver { workload: "sett" client: "etcd" }', "no workload .*the workloads are: register"),
@@ -160,6 +181,8 @@ class Quick(ClientsTest):
                 (driver("set", "etcd", 'level: "serializable"'), "level applies only to list-append"),
                 (driver("list-append", "true", 'level: "strong"'), "no consistency model 'strong'"),
                 (driver("set", "etcd", 'servers: "c1"'), 'no server has the host "c1"'),
+                (driver("lock", "etcd", 'replicas: "db"'), "the lock workload takes no replicas"),
+                (driver("set", "etcd", 'replicas: "db"'), "no server is left for the writes"),
                 (driver("set", "etcd", "interval_ms: 0"), "between 1 and 60000"),
                 (driver("set", "etcd") + driver("set", "etcd"), "a run has one history")):
             with self.subTest(says):
@@ -229,7 +252,8 @@ class Verdicts(ClientsTest):
             with self.subTest(workload):
                 self.scenario(server("redis-server --save ''"), driver(workload, "redis"), SHORT, KILLS,
                               flags="--runs 10 --oracles-off deterministic", code=1,
-                              says="not (valid|linearizable|serializable)|fencing token|lost write|succeeded before")
+                              says="not (valid|linearizable|serializable)|fencing token|lost write|succeeded before"
+                                   "|final polls")
 
     def test_the_lock_workload_notices_two_holders(self):
         shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
@@ -239,7 +263,7 @@ class Verdicts(ClientsTest):
 
     def test_a_damaged_value_is_noticed(self):
         shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
-        self.edit("redis_client.py", 'self.redis.set(f"{TAG}{key}", value)', 'self.redis.set(f"{TAG}{key}", value[:9])')
+        self.edit("redis_client.py", ".set(name, value)", ".set(name, value[:9])")
         self.scenario(server("redis-server"), driver("register", "redis", 'files: "redis_client.py"'), SHORT, code=1,
                       says="never written")
 
@@ -260,6 +284,32 @@ class Verdicts(ClientsTest):
             ' --protected-mode no --appendonly yes --appendfsync always" }',
             'setup { command: "redis-cli --cluster create n1:6379 n2:6379 n3:6379 --cluster-yes && sleep 3" }',
             driver("bank", "redis --cluster"), SHORT, KILLS)
+        self.edit("s.textproto", '"bank"', '"set"')
+        self.passes("s.textproto --keep kept", ())
+        for host in "n1", "n2", "n3":
+            logs = self.directory.glob(f"kept/*/{host}/**/*.aof")
+            self.assertIn(b"SADD", b"".join(map(pathlib.Path.read_bytes, logs)))
+
+    def test_replicas_get_only_reads_and_are_held_to_the_level(self):
+        servers = (server("redis-server --protected-mode no --repl-diskless-sync-delay 0"),
+                   'server { hosts: "copy" command: "exec redis-server --protected-mode no --replicaof db 6379"'
+                   ' ready { log: "Finished with success" } } network { delay_us { min: 100 max: 30000 } }', SHORT)
+        self.scenario(*servers, driver("list-append", "redis", 'replicas: "copy" interval_ms: 5'))
+        self.assertNotIn("READONLY", self.sim("replay s.textproto"))
+        self.scenario(*servers, driver("list-append", "redis", 'replicas: "copy" interval_ms: 5'
+                                       ' level: "strict-serializable"'), flags="--runs 5", code=1, says="-realtime")
+
+    def test_the_postgres_client_reads_from_a_standby(self):
+        self.sim("init postgresql-standby")
+        self.edit("postgresql-standby.textproto", 'workload: "bank" client: "postgres"',
+                  'workload: "set" client: "postgres --isolation repeatable-read" servers: ["standby", "db"]')
+        self.passes("postgresql-standby.textproto --nemesis none --time-limit 1 --step-timeout 120", ())
+
+    def test_the_watch_workload_notices_a_repeated_change(self):
+        shutil.copy(SHIPPED_CLIENTS / "etcd_client.py", self.directory)
+        self.edit("etcd_client.py", "        return changes", "        return changes + changes[-1:]")
+        self.scenario(server("etcd"), driver("watch", "etcd", 'files: "etcd_client.py"'), SHORT, code=1,
+                      says="not valid")
 
     def test_postgresql_is_serializable_only_if_asked(self):
         self.sim("init postgresql")

@@ -28,6 +28,10 @@ class Http(http.server.BaseHTTPRequestHandler):
         status, text = 200, ""
         if function == "read":
             status, text = (200, values[path[0]]) if path[0] in values else (404, "")
+        elif function == "rows":
+            text = json.dumps({"rows": [{"value": values[path[0]]}] if path[0] in values else []})
+        elif function == "delete":
+            status = 404 if values.pop(path[0], None) is None else 204
         elif function == "cas" and values.get(path[0]) != path[1]:
             status = 409
         elif function in ("write", "cas"):

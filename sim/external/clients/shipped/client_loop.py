@@ -6,9 +6,10 @@ import json
 import os
 import signal
 import sys
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 
 SERVERS = os.environ["PAWL_SERVERS"].split()
+REPLICAS = os.environ.get("PAWL_REPLICAS", "").split()
 # The simulator kills a client that takes the whole time, and starting it again is slow.
 TIMEOUT = int(os.environ["PAWL_TIMEOUT_MS"]) / 1000 * 0.75
 
@@ -36,6 +37,26 @@ class Client:
     def had_no_effect(self, error: BaseException) -> bool:
         """Whether a write that has raised this can never take effect. In doubt, say no."""
         return False
+
+
+class Watches:
+    """Keeps a watch open for each key that is polled. One has `next_revision`, `take_changes()` and `close()`."""
+
+    def __init__(self, open_watch: Callable[[str, int], Any]) -> None:
+        self.open_watch = open_watch
+        self.watches: dict[str, Any] = {}
+
+    def poll(self, offsets: dict[str, int]) -> dict[str, Any]:
+        for key in [key for key, watch in self.watches.items() if watch.next_revision != offsets.get(key)]:
+            self.watches.pop(key).close()
+        for key, revision in offsets.items():
+            if key not in self.watches:
+                self.watches[key] = self.open_watch(key, revision)
+        return {key: watch.take_changes() for key, watch in self.watches.items()}
+
+    def close(self) -> None:
+        while self.watches:
+            self.watches.popitem()[1].close()
 
 
 def new_parser(description: str, port: int) -> argparse.ArgumentParser:
@@ -80,7 +101,7 @@ def serve(client: Client) -> None:
         except Refused as error:
             answer = {"type": "fail", "error": str(error)}
         except (Exception, TimedOut) as error:
-            is_certain = connected_to is None or function == "read" or client.had_no_effect(error)
+            is_certain = connected_to is None or function in ("read", "poll") or client.had_no_effect(error)
             answer = {"type": "fail" if is_certain else "unknown", "error": f"{type(error).__name__}: {error}".strip()}
             disconnect(client)
             connected_to = None

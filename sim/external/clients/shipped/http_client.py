@@ -1,6 +1,6 @@
 """A client of any HTTP service. Each operation has a template: `METHOD URL`, and optionally a body."""
 # Names: http
-# Workloads: register cas-register set counter unique-ids queue
+# Workloads: register cas-register delete-register set counter unique-ids queue
 
 import argparse
 import http.client
@@ -12,7 +12,8 @@ from typing import Any
 
 from client_loop import Client, Refused, serve
 
-FUNCTIONS = ("read", "write", "cas", "add", "generate", "enqueue", "dequeue")
+FUNCTIONS = ("read", "write", "cas", "delete", "add", "generate", "enqueue", "dequeue")
+WITH_RESULTS = ("read", "generate", "dequeue")
 # Accepted for later, a timeout, and nginx's status for a request that its client gave up.
 UNDECIDED = (202, 408, 499)
 REDIRECTS_MAX = 5
@@ -25,6 +26,24 @@ class NotConnected(Exception):
 def is_sent_on(method: str, status: int, is_other_host: bool) -> bool:
     """Whether a redirect asks for the same request again. After a write, 302 and 303 may point to its result."""
     return status in (301, 307, 308) or (status == 302 and is_other_host) or (status in (302, 303) and method == "GET")
+
+
+def part_of(value: Any, path: list[str]) -> Any:
+    """A step is a member's name, an index, or `*` for each item of a list. With `?` at its end, it may be missing."""
+    if not path:
+        return value
+    step = path[0].removesuffix("?")
+    if step == "*" and isinstance(value, list):
+        return [part_of(item, path[1:]) for item in value]
+    if isinstance(value, dict) and step in value:
+        return part_of(value[step], path[1:])
+    if isinstance(value, list) and step.isdigit() and int(step) < len(value):
+        return part_of(value[int(step)], path[1:])
+    if path[0].endswith("?"):
+        return None
+    # A line without a type ends the run as the client's fault. A failed call would be blamed on the server.
+    print(json.dumps({"error": f"the JSON path does not fit: no {step} in {json.dumps(value)[:100]}"}), flush=True)
+    sys.exit(1)
 
 
 class Http(Client):
@@ -77,11 +96,13 @@ class Http(Client):
         status, text = self.send(template, {**fields, "from": fields.get("source"), "server": self.server})
         if function == "cas" and status in (404, 409, 412):
             return False
-        if function in ("read", "dequeue") and status in (204, 404):
+        if function in ("read", "dequeue", "delete") and status in (204, 404):
             return None
         if not 200 <= status < 300 or status in UNDECIDED:
             is_certain = 400 <= status < 500 and status not in UNDECIDED
             raise (Refused if is_certain else RuntimeError)(f"status {status}: {text[:100]}")
+        if function in WITH_RESULTS and (path := getattr(self.options, f"{function}_json")) is not None:
+            return part_of(json.loads(text), [step for step in path.split(".") if step])
         if name in ("set_read", "counter_read"):
             return json.loads(text)
         return function == "cas" or text.strip()
@@ -90,5 +111,7 @@ class Http(Client):
 parser = argparse.ArgumentParser(description=__doc__)
 for each in FUNCTIONS:
     parser.add_argument(f"--{each}", metavar="TEMPLATE")
+for each in WITH_RESULTS:
+    parser.add_argument(f"--{each}-json", metavar="PATH", help="the place of the result in JSON, such as data.0.v")
 parser.add_argument("--header", action="append", default=[], metavar="NAME:VALUE")
 serve(Http(parser.parse_args()))

@@ -1,6 +1,6 @@
 """A client of MongoDB: one server, or a replica set."""
 # Names: mongodb
-# Workloads: set register counter unique-ids
+# Workloads: set register delete-register counter unique-ids
 # Port: 27017
 # Needs: pymongo, Debian's python3-pymongo or conda-forge's pymongo
 
@@ -51,6 +51,9 @@ class MongoDb(Client):
 
     def register_write(self, key: int, value: str) -> None:
         self.database.registers.replace_one({"_id": key}, {"v": value}, upsert=True)
+
+    def register_delete(self, key: int) -> None:
+        self.database.registers.delete_one({"_id": key})
 
     def set_add(self, value: str) -> None:
         self.database.elements.insert_one({"v": value})

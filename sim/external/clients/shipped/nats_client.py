@@ -1,6 +1,6 @@
-"""A client of NATS JetStream. The set is one stream, with a replica on each server."""
+"""A client of NATS JetStream. The set and the logs are subjects of one stream, with a replica on each server."""
 # Names: nats
-# Workloads: set
+# Workloads: set kafka
 # Port: 4222
 
 import base64
@@ -12,6 +12,7 @@ from client_loop import SERVERS, Client, new_parser, serve
 
 MAX_REPLICAS = 5
 NO_MESSAGE_FOUND = 10037
+POLL_ROUNDS = 4
 
 
 def checked(answer: dict[str, Any]) -> dict[str, Any]:
@@ -33,7 +34,8 @@ class Nats(Client):
         self.connection.sendall(f'CONNECT {{"verbose": false}}\r\nSUB {self.inbox}.* 1\r\n'.encode())
         # Only once, so that a server that has lost the stream does not get a new one.
         if not self.has_stream:
-            stream = {"name": "pawl", "subjects": ["pawl"], "num_replicas": min(len(SERVERS), MAX_REPLICAS)}
+            stream = {"name": "pawl", "subjects": ["pawl", "pawl.*"],
+                      "num_replicas": min(len(SERVERS), MAX_REPLICAS)}
             checked(self.request("$JS.API.STREAM.CREATE.pawl", [json.dumps(stream)])[0])
             self.has_stream = True
 
@@ -64,6 +66,22 @@ class Nats(Client):
         answers = self.request("$JS.API.STREAM.MSG.GET.pawl", [json.dumps({"seq": n + 1}) for n in range(last)])
         return [base64.b64decode(checked(answer)["message"]["data"]).decode() for answer in answers
                 if answer.get("error", {}).get("err_code") != NO_MESSAGE_FOUND]
+
+    def kafka_send(self, key: int, value: str) -> Any:
+        return checked(self.request(f"pawl.{key}", [value])[0])["seq"]
+
+    def kafka_poll(self, offsets: dict[str, int]) -> dict[str, Any]:
+        logs: dict[str, Any] = {key: [] for key in offsets}
+        for _ in range(POLL_ROUNDS):
+            bodies = [json.dumps({"seq": offset, "next_by_subj": f"pawl.{key}"}) for key, offset in offsets.items()]
+            for key, answer in zip(list(offsets), self.request("$JS.API.STREAM.MSG.GET.pawl", bodies)):
+                if answer.get("error", {}).get("err_code") == NO_MESSAGE_FOUND:
+                    del offsets[key]
+                    continue
+                message = checked(answer)["message"]
+                logs[key].append((message["seq"], base64.b64decode(message["data"]).decode()))
+                offsets[key] = message["seq"] + 1
+        return logs
 
 
 serve(Nats(new_parser(__doc__, 4222).parse_args().port))

@@ -1,18 +1,49 @@
 """A client of pawld."""
 # Names: pawl
-# Workloads: list-append register cas-register set counter unique-ids lock bank
+# Workloads: list-append register cas-register delete-register set counter unique-ids lock bank kafka watch
 # Port: 7420
 # Needs: pawl, pawl's Python library
 
+import queue
+import threading
 from typing import Any, Optional
 
 import pawl  # type: ignore
 
-from client_loop import SERVERS, TIMEOUT, Client, new_parser, serve
+from client_loop import SERVERS, TIMEOUT, Client, Watches, new_parser, serve
 
 
 def text_of(entry: Any) -> Optional[str]:
     return str(entry.value.decode()) if entry else None
+
+
+class Watch:
+    """The changes of one key from a revision on. The library waits for each, so a thread collects them."""
+
+    def __init__(self, client: Any, key: str, revision: int) -> None:
+        self.next_revision = revision
+        self.events: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        self.watch = client.watch(key, from_revision=max(revision, 1))
+        threading.Thread(target=self.collect, daemon=True).start()
+
+    def collect(self) -> None:
+        try:
+            for event in self.watch:
+                self.events.put(event)
+        except pawl.PawlError as error:
+            self.events.put(error)
+
+    def take_changes(self) -> list[tuple[int, Optional[str]]]:
+        changes = []
+        while not self.events.empty():
+            if isinstance(event := self.events.get(), Exception):
+                raise event
+            changes.append((event.entry.revision, text_of(event.entry)))
+            self.next_revision = max(self.next_revision, event.entry.revision + 1)
+        return changes
+
+    def close(self) -> None:
+        self.watch.close()
 
 
 class Pawl(Client):
@@ -20,6 +51,8 @@ class Pawl(Client):
         self.port = port
         self.client: Any = None
         self.locks: dict[str, Any] = {}
+        self.streams: set[str] = set()
+        self.watches = Watches(lambda key, revision: Watch(self.client, f"watched/{key}", revision))
 
     def connect(self, server: str) -> None:
         # The library goes on to other nodes and reconnects by itself.
@@ -29,7 +62,7 @@ class Pawl(Client):
                                       attempt_timeout=TIMEOUT * 0.4)
 
     def close(self) -> None:
-        pass
+        self.watches.close()
 
     def had_no_effect(self, error: BaseException) -> bool:
         return isinstance(error, pawl.NotAppliedError)
@@ -42,6 +75,29 @@ class Pawl(Client):
 
     def register_cas(self, key: int, source: str, to: str) -> bool:
         return bool(self.client.set(str(key), to, if_value=source))
+
+    def register_delete(self, key: int) -> None:
+        self.client.delete(str(key))
+
+    def stream(self, key: object) -> str:
+        if (name := f"log/{key}") not in self.streams:
+            self.client.create_stream(name)
+            self.streams.add(name)
+        return name
+
+    def kafka_send(self, key: int, value: str) -> Any:
+        return self.client.append_stream(self.stream(key), [value], partition=0).offset
+
+    def kafka_poll(self, offsets: dict[str, int]) -> dict[str, Any]:
+        return {key: [(record.offset, text_of(record))
+                      for record in self.client.read_stream(self.stream(key), offset=offset).records]
+                for key, offset in offsets.items()}
+
+    def watch_send(self, key: int, value: str) -> Any:
+        return self.client.set(f"watched/{key}", value).revision
+
+    def watch_poll(self, offsets: dict[str, int]) -> Any:
+        return self.watches.poll(offsets)
 
     def set_add(self, value: str) -> None:
         self.client.set(f"set/{value[:20]}", value)

@@ -1,6 +1,6 @@
 """A client of PostgreSQL, and of servers that speak its protocol."""
 # Names: postgres
-# Workloads: list-append register cas-register set counter unique-ids queue lock bank
+# Workloads: list-append register cas-register delete-register set counter unique-ids queue lock bank
 # Port: 5432
 # Needs: psycopg2, Debian's python3-psycopg2 or conda-forge's psycopg2
 
@@ -29,6 +29,9 @@ class Postgres(SqlClient):
 
     def is_rollback(self, error: Exception) -> bool:
         return getattr(error, "pgcode", None) in ("40001", "40P01")
+
+    def is_read_only(self, error: Exception) -> bool:
+        return getattr(error, "pgcode", None) == "25006"
 
 
 parser = new_parser(__doc__, 5432)

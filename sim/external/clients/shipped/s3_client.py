@@ -1,6 +1,6 @@
 """A client of object stores that speak S3's protocol. Each key is an object in a bucket that must exist."""
 # Names: s3
-# Workloads: register
+# Workloads: register delete-register
 # Needs: botocore, Debian's python3-botocore or conda-forge's botocore
 
 import argparse
@@ -49,7 +49,7 @@ class S3(Client):
             connection.close()
         if method == "GET" and response.status == 404:
             return None
-        if response.status != 200:
+        if response.status not in (200, 204):
             raise RuntimeError(f"status {response.status}: {text[:200]}")
         return text
 
@@ -58,6 +58,9 @@ class S3(Client):
 
     def register_write(self, key: int, value: str) -> None:
         self.send("PUT", key, value.encode())
+
+    def register_delete(self, key: int) -> None:
+        self.send("DELETE", key, b"")
 
 
 parser = new_parser(__doc__, 9000)

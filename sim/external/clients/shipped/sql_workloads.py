@@ -3,7 +3,7 @@
 import argparse
 from typing import Any, Optional
 
-from client_loop import Client, Refused
+from client_loop import REPLICAS, Client, Refused
 
 TABLES = ("pawl_values (k integer primary key, v {text})",
           "pawl_items (id serial primary key, v {text})",
@@ -37,14 +37,25 @@ class SqlClient(Client):
         """Whether the server has rolled the transaction back, for a conflict with another."""
         raise NotImplementedError
 
+    def is_read_only(self, error: Exception) -> bool:
+        """Whether the server has refused a write, because it is a standby."""
+        raise NotImplementedError
+
     def connect(self, server: str) -> None:
         self.connection = self.open(server, self.options.isolation.replace("-", " "))
         # Only once, so that a server that has lost its tables does not get new ones.
-        if not self.has_tables:
+        if self.has_tables or server in REPLICAS:
+            return
+        try:
             for table in TABLES:
                 self.run(f"create table if not exists {table.format(text=self.text_type)}")
             self.connection.commit()
             self.has_tables = True
+        except Exception as error:
+            # A standby gets the tables from its primary.
+            if not self.is_read_only(error):
+                raise
+            self.connection.rollback()
 
     def close(self) -> None:
         self.connection.close()
@@ -57,7 +68,7 @@ class SqlClient(Client):
             self.connection.commit()
             return result
         except Exception as error:
-            if not self.is_rollback(error):
+            if not self.is_rollback(error) and (self.is_committing or not self.is_read_only(error)):
                 raise
             self.is_committing = False
             self.connection.rollback()
@@ -83,6 +94,9 @@ class SqlClient(Client):
 
     def register_write(self, key: int, value: str) -> None:
         self.upsert("pawl_values", key, value, "%s", value)
+
+    def register_delete(self, key: int) -> None:
+        self.run("delete from pawl_values where k = %s", key)
 
     def register_cas(self, key: int, source: str, to: str) -> bool:
         return bool(self.run("update pawl_values set v = %s where k = %s and v = %s", to, key, source).rowcount)

@@ -1,6 +1,6 @@
 """A client of ZooKeeper."""
 # Names: zookeeper
-# Workloads: register set unique-ids lock
+# Workloads: register delete-register set unique-ids lock
 # Port: 2181
 # Needs: kazoo, Debian's python3-kazoo or conda-forge's kazoo
 
@@ -44,6 +44,10 @@ class ZooKeeper(Client):
             self.session.create(f"/{key}", value.encode())
         except NodeExistsError as error:
             raise Refused("another client has just created the node") from error
+
+    def register_delete(self, key: int) -> None:
+        with contextlib.suppress(NoNodeError):
+            self.session.delete(f"/{key}")
 
     def set_add(self, value: str) -> None:
         self.session.create(f"/set/{value}")
