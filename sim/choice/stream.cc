@@ -108,6 +108,13 @@ std::uint64_t Stream::choose(const char* label, std::uint64_t count, std::uint64
   return make(asked, count, scale(draw_bits(asked), count), quiet);
 }
 
+std::uint64_t Stream::choose_across_seeds(const char* label, std::uint64_t count, std::uint64_t quiet) {
+  PAWL_CHECK(count >= 1);
+  Line& asked = line(label);
+  // Each multiple of the golden ratio falls into one of the widest gaps that the earlier ones have left.
+  return make(asked, count, scale((seed_ - 1 + asked.next) * kGolden, count), quiet);
+}
+
 inline std::uint64_t Stream::make(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet) {
   if (has_list_ || record_ != nullptr) [[unlikely]]
     return make_by_the_book(line, count, drawn, quiet);

@@ -46,6 +46,9 @@ class Stream final : public Choices {
     return choose(label, count, static_cast<std::uint64_t>(static_cast<Wide>(count) * part_ / parts_));
   }
   std::uint64_t choose(const char* label, std::uint64_t count, std::uint64_t quiet);
+  /// As choose(), but a few consecutive seeds cover the whole range evenly. Seed 1 begins at 0. Two labels
+  /// would get the same values, so a run may use it for only one.
+  std::uint64_t choose_across_seeds(const char* label, std::uint64_t count, std::uint64_t quiet);
   /// Of `node.2`, group 3 is the stream `node.2.3` of the same book; group 0 is this one.
   Choices& of_group(GroupId group) override {
     return group == GroupId{} || book_ == nullptr ? *this : of_later_group(group);
