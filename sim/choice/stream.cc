@@ -115,6 +115,14 @@ std::uint64_t Stream::choose_across_seeds(const char* label, std::uint64_t count
   return make(asked, count, scale((seed_ - 1 + asked.next) * kGolden, count), quiet);
 }
 
+std::uint64_t Stream::choose_at(const char* label, std::uint64_t number, std::uint64_t count,
+                                std::uint64_t drawn) {
+  PAWL_CHECK(drawn < count);
+  Line& asked = line(label);
+  asked.next = number;
+  return make(asked, count, drawn, 0);
+}
+
 inline std::uint64_t Stream::make(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet) {
   if (has_list_ || record_ != nullptr) [[unlikely]]
     return make_by_the_book(line, count, drawn, quiet);

@@ -49,6 +49,8 @@ class Stream final : public Choices {
   /// As choose(), but a few consecutive seeds cover the whole range evenly. Seed 1 begins at 0. Two labels
   /// would get the same values, so a run may use it for only one.
   std::uint64_t choose_across_seeds(const char* label, std::uint64_t count, std::uint64_t quiet);
+  /// A choice that is known by a number of the caller's, and for which the caller has drawn. Quiet is 0.
+  std::uint64_t choose_at(const char* label, std::uint64_t number, std::uint64_t count, std::uint64_t drawn);
   /// Of `node.2`, group 3 is the stream `node.2.3` of the same book; group 0 is this one.
   Choices& of_group(GroupId group) override {
     return group == GroupId{} || book_ == nullptr ? *this : of_later_group(group);

@@ -24,6 +24,7 @@
 #include "sim/cli/saved_failure.h"
 #include "sim/cli/totals.h"
 #include "sim/cli/verdict.h"
+#include "sim/run/coverage_report.h"
 #include "sim/run/determinism.h"
 #include "sim/run/results.h"
 #include "sim/run/site_faults.h"
@@ -58,6 +59,7 @@ struct AskedToRun {
   bool minimizes = false;
   bool shows_marks = false;
   std::string marks_out;
+  std::string coverage_out;
   std::string json_out;
   std::string junit_out;
   std::string shard;
@@ -345,6 +347,10 @@ bool write_results(const Subject& subject, const AskedToRun& asked,
   }
   if (!asked.marks_out.empty() && !write_file(asked.marks_out, marks_table(marks, subject.phases)))
     return false;
+  FloorSum counts;
+  for (const CampaignReport& report : reports) counts.add(report.sum.floors.totals());
+  if (!asked.coverage_out.empty() && !write_file(asked.coverage_out, coverage_table(counts.totals())))
+    return false;
   if (!asked.json_out.empty() && !write_file(asked.json_out, json_text(reports))) return false;
   return asked.junit_out.empty() || write_file(asked.junit_out, junit_text(reports));
 }
@@ -474,6 +480,13 @@ Verb run_verb(const Subject& subject, const std::string& program) {
   };
   if (subject.has_sites)
     for (Option& option : options_of(asked->each_site)) options.push_back(std::move(option));
+  if (subject.has_sites)
+    options.push_back(
+        {.name = "--coverage-out",
+         .about = "write `ran` or `never`, the package and the name of each function to this file",
+         .place = &asked->coverage_out,
+         .needs = "--coverage",
+         .is_output = true});
   add_isolation(options, asked->isolation);
   add_evidence(options, asked->evidence);
   options.push_back(report_option(asked->wants_report));

@@ -19,9 +19,12 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   find_package(PkgConfig REQUIRED)
   pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET GLOBAL libseccomp)
   pkg_check_modules(capstone REQUIRED IMPORTED_TARGET GLOBAL capstone)
+  pkg_check_modules(libdw REQUIRED IMPORTED_TARGET GLOBAL libdw)
   add_sources(linux linux call_table kernel supervisor)
-  add_sources(linux linux/tracing call_filter call_log interrupter progress_watch shared_image thread_table tracer)
-  add_sources(linux linux/threads crash_watch family futexes process_rows processes signal_rows signals spin_loops)
+  add_sources(linux linux/tracing call_filter call_log debug_registers interrupter progress_watch shared_image
+              thread_table tracer)
+  add_sources(linux linux/threads counting_loops crash_watch family futexes process_rows processes signal_rows signals
+              spin_loops trap_signal)
   add_sources(linux linux/time cpu_clocks time_rows timers virtual_clock)
   add_sources(linux linux/memory core_file memory_map memory_rows semaphores shared_segments)
   add_sources(linux linux/descriptors copies descriptor_copies descriptor_rows descriptors held_files io_waits
@@ -31,15 +34,18 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   add_sources(linux linux/sockets datagrams interfaces local_sockets socket_addresses socket_options socket_refusal
               socket_rows socket_tables sockets)
   add_sources(linux linux/machine machine machine_rows proc_files resource_limits scheduling system_files)
-  add_sources(linux linux/code call_stacks cpuid_trap elf_file frame_rules function_names instructions loader
-              random_sites relocation)
+  add_sources(linux linux/code call_stacks code_file code_points cpuid_trap decoder elf_file frame_rules function_names
+              instructions loader random_sites relocation source_lines)
+  add_sources(linux linux/holds address_space breakpoints drawn_holds function_coverage hold_plan listed_holds
+              thread_holds)
   # Programs under test load it, so it takes none of this build's flags.
   set(voidstar ${CMAKE_CURRENT_BINARY_DIR}/libvoidstar.so)
   add_custom_command(OUTPUT ${voidstar} VERBATIM
                      COMMAND ${CMAKE_C_COMPILER} -O1 -s -shared -fPIC -nostdlib -fno-stack-protector
                              -Wl,-soname,libvoidstar.so,-z,max-page-size=4096 -o ${voidstar} host/voidstar.c
                      DEPENDS host/voidstar.c WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  pawl_library(pawl_supervisor ${linux} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
+  pawl_library(pawl_supervisor ${linux} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone
+               PkgConfig::libdw)
 else()
   pawl_library(pawl_supervisor linux/unavailable.cc)
 endif()
@@ -69,7 +75,7 @@ add_sources(rest host antithesis gap_list host host_machine host_record preparat
             thread_choices)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites leader_watch
-            loss_log member_watch own_limits run_results run_style server_guide service_watch site_nemesis site_table
+            loss_log member_watch own_limits run_holds run_results run_style server_guide service_watch site_nemesis site_table
             system traffic workload_run)
 add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
             node_directories scenario server_guess shared_fields test_verb workload_reader)

@@ -35,6 +35,8 @@ struct RunRequest {
   std::string core_directory;
   std::string core_host;
   std::string at_site;
+  /// See second_attempt.h.
+  std::vector<std::string> remedies;
 };
 
 /// A worker's output is a series of records, each preceded by its type.
@@ -46,7 +48,7 @@ enum class Record : std::uint8_t { Progress, TraceLine, Checkpoint, Choice, Resu
     auto& [__VA_ARGS__] = value;                                                 \
     return std::tie(__VA_ARGS__);                                                \
   }
-PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host, at_site)
+PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host, at_site, remedies)
 PAWL_SIM_MEMBERS(ChoiceList, rule, streams, hushed)
 PAWL_SIM_MEMBERS(ChoiceList::Place, label, number)
 PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)

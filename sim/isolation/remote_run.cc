@@ -2,12 +2,17 @@
 
 #include "sim/choice/redirect.h"
 #include "sim/isolation/codec.h"
+#include "sim/isolation/second_attempt.h"
 
 namespace pawl::sim::isolation {
 namespace {
 
 /// Bounds the recording of an endless step that keeps making choices.
 constexpr std::uint64_t kChoicesPerStepMax = 1'000'000;
+
+// Of the request that this worker is executing.
+std::vector<std::string> g_remedies;
+SharedLog* g_output = nullptr;
 
 template <class... Values>
 void write_record(SharedLog& output, Record type, const Values&... values) {
@@ -49,7 +54,7 @@ void read_record(Decoder& in, const RunSettings& settings, RunOutput& output) {
 
 }  // namespace
 
-std::string encode_request(const RunSettings& settings) {
+std::string encode_request(const RunSettings& settings, const std::vector<std::string>& remedies) {
   const RunRequest request{
       .scalars = {.seed = settings.seed,
                   .branch = settings.branch,
@@ -67,7 +72,8 @@ std::string encode_request(const RunSettings& settings) {
       .choices = settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt,
       .core_directory = settings.core_directory,
       .core_host = settings.core_host,
-      .at_site = settings.at_site};
+      .at_site = settings.at_site,
+      .remedies = remedies};
   std::string bytes;
   encode(bytes, request);
   return bytes;
@@ -75,8 +81,10 @@ std::string encode_request(const RunSettings& settings) {
 
 void execute_request(const Runner& runner, std::string_view request, SharedLog& output,
                      Heartbeat& heartbeat) {
-  const auto [asked, oracles_off, choices, core_directory, core_host, at_site] =
+  const auto [asked, oracles_off, choices, core_directory, core_host, at_site, remedies] =
       Decoder(request).next<RunRequest>();
+  g_remedies = remedies;
+  g_output = &output;
   Recording recording;
   Story story;
   RunSettings settings;
@@ -113,6 +121,7 @@ void execute_request(const Runner& runner, std::string_view request, SharedLog& 
   redirect_recorded_choices(&sink);
   const RunResult result = runner(settings);
   redirect_recorded_choices(nullptr);
+  g_output = nullptr;
   write_record(output, Record::Result, result);
   if (asked.wants_recording) encode(output, recording);
   if (!asked.wants_story) return;
@@ -132,3 +141,19 @@ RunOutput decode_output(std::string_view bytes, const RunSettings& settings) {
 }
 
 }  // namespace pawl::sim::isolation
+
+namespace pawl::sim {
+
+void note_remedy(std::string_view word) {
+  isolation::Heartbeat* const heartbeat = isolation::own_heartbeat();
+  if (heartbeat == nullptr) return;
+  heartbeat->remedy[word.copy(heartbeat->remedy.data(), heartbeat->remedy.size() - 1)] = '\0';
+}
+
+std::vector<std::string> remedies() { return isolation::g_remedies; }
+
+void discard_reported_run() {
+  if (isolation::g_output != nullptr) isolation::g_output->take();
+}
+
+}  // namespace pawl::sim

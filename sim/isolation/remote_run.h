@@ -10,7 +10,7 @@
 
 namespace pawl::sim::isolation {
 
-std::string encode_request(const RunSettings& settings);
+std::string encode_request(const RunSettings& settings, const std::vector<std::string>& remedies = {});
 
 /// Makes the requested run. Progress, trace and choices are written as they happen, to survive a crash.
 void execute_request(const Runner& runner, std::string_view request, SharedLog& output, Heartbeat& heartbeat);

@@ -199,6 +199,7 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
   heartbeat_->steps = 0;
   heartbeat_->running_child = 0;
   heartbeat_->child_activity = {};
+  heartbeat_->remedy = {};
   heartbeat_->children_cpu_ns = 0;
   log_.append(request);
   const auto cpu_before = cpu_time();
@@ -212,6 +213,7 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
   if (is_abandoned) kill(worker_, SIGKILL);
   const Packet end = is_abandoned ? receive_death(socket_) : receive_packet(socket_);
   if (outcome.has_timed_out) outcome.child_activity = heartbeat_->child_activity.data();
+  if (outcome.has_timed_out) outcome.remedy = heartbeat_->remedy.data();
   outcome.output = log_.take();
   outcome.standard_error = standard_error_.take();
   if (!end.is_death()) return outcome;

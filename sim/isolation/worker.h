@@ -28,6 +28,8 @@ struct Heartbeat {
   std::atomic<pid_t> running_child = 0;
   /// What that process is doing, as a C string. It is read only once the worker has died.
   std::array<char, 1024> child_activity{};
+  /// From note_remedy, likewise.
+  std::array<char, 512> remedy{};
   /// The CPU time of the processes that this job started and reaped.
   std::atomic<std::int64_t> children_cpu_ns = 0;
 };
@@ -52,6 +54,8 @@ class Worker {
     bool was_child_busy = false;
     /// From note_child_activity, if a step timed out.
     std::string child_activity;
+    /// Likewise from note_remedy.
+    std::string remedy;
     std::chrono::nanoseconds cpu_time{};
     /// Roughly the CPU time of the slowest ordinary step that ended.
     std::chrono::nanoseconds slowest_step{};

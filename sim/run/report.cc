@@ -9,6 +9,7 @@
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/fault_warnings.h"
+#include "sim/run/coverage_report.h"
 #include "sim/run/site_faults.h"
 
 namespace pawl::sim {
@@ -77,7 +78,8 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
                  static_cast<std::uint64_t>(static_cast<double>(sum.simulated_ms) / 1000.0 / processor))) +
          performance_text(sum.performance) +
          (sites.empty() ? "" : fmt::format("{}: {}\n", scenario_path, sites)) +
-         (evidence.empty() ? "" : fmt::format("{}: {}\n", scenario_path, evidence)) + warnings +
+         (evidence.empty() ? "" : fmt::format("{}: {}\n", scenario_path, evidence)) +
+         coverage_summary(scenario_path, sum.floors.totals()) + warnings +
          (floors.empty() ? "" : fmt::format("UNKNOWN   {}: {}\n", scenario_path, floors));
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "sim/choice/stream.h"
+#include "sim/search/hold_places.h"
 
 namespace pawl::sim {
 namespace {
@@ -138,6 +139,7 @@ class HushedSearch {
             {{unit.label, unit.number}, {one_in[i] == kNever ? unit.quiet : unit.value, 0}});
     }
     for (const auto& [label, value] : steady) list.streams[kSteady][{label, 0}] = {value, 0};
+    keep_hold_places(smallest_, list);
     return list;
   }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/oracle/builtin.h"
+#include "sim/search/hold_places.h"
 #include "sim/search/hush.h"
 #include "sim/search/reduce.h"
 
@@ -96,10 +97,12 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   const std::vector<Trial> quiet{trial_of({})};
   if (trials.first_failing(quiet, smallest.failure, events_allowed(smallest)))
     keep_if_smaller(trials, quiet.front(), smallest);
+  std::uint64_t next_seed = settings.start.seed;
+  if (settings.show) settings.show("narrowing down holds", smallest, trials.run_count());
+  narrow_hold_places(trials, next_seed, smallest);
   // A descent may come by luck to where failures are rare, and never leave.
   const Smallest first = smallest;
   remove_noise(trials, smallest);
-  std::uint64_t next_seed = settings.start.seed;
   descend(settings, trials, next_seed, smallest);
   for (int i = 1; i < kDescentsMax && smallest.size() > kAtAGlance && !trials.is_over(); ++i) {
     Smallest other = first;

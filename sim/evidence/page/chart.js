@@ -5,7 +5,7 @@ const canvas = $('chart'), mini = $('mini');
 // The margin and the list's column of names grow with the longest name.
 const NAME_LETTERS = Math.min(16, Math.max(3, ...data.names.map(name => name.length)));
 document.documentElement.style.setProperty('--name-width', 26 + (NAME_LETTERS - 3) * 8 + 'px');
-const AXIS = 24, LEFT = 36 + (NAME_LETTERS - 3) * 9, FAULT = 15, FAULT_ROWS = 4, BAND = 18, CALL = 14, WRITE = 3, CURVE = 50, LANE_LEAST = 38, CROWD = 900;
+const AXIS = 24, LEFT = 36 + (NAME_LETTERS - 3) * 9, FAULT = 15, FAULT_ROWS = 4, HOLDS_NAMED = 30, BAND = 18, CALL = 14, WRITE = 3, CURVE = 50, LANE_LEAST = 38, CROWD = 900;
 const css = name => getComputedStyle(document.documentElement).getPropertyValue('--' + name).trim();
 const color = {};
 function readColors() {
@@ -44,9 +44,12 @@ const place = { faultRows: 0, hidden: 0, lanes: 0, lane: 0, calls: 0 };
 function layOut() {
   const h = canvas.clientHeight;
   seenFaults = faults.filter(isIn);
-  const rows = stack(seenFaults);
+  // A crowd of holds would push the other faults out of their rows, so it shows only on the lanes.
+  const isCrowd = seenFaults.filter(it => it.isHold).length > HOLDS_NAMED, named = seenFaults.filter(it => !isCrowd || !it.isHold);
+  for (const it of seenFaults) it.row = FAULT_ROWS;
+  const rows = stack(named);
   place.faultRows = Math.min(rows, FAULT_ROWS);
-  place.hidden = seenFaults.filter(it => it.row >= FAULT_ROWS).length;
+  place.hidden = named.filter(it => it.row >= FAULT_ROWS).length;
   place.lanes = AXIS + (data.cause.length ? CURVE : 0) + place.faultRows * FAULT + 4;
   const wanted = callRows ? callRows * CALL + 14 : 0, room = h - place.lanes - HOSTS * LANE_LEAST;
   const callsHeight = Math.max(0, Math.min(wanted, Math.max(3 * CALL + 14, h * .24), room));

@@ -55,7 +55,7 @@ function cutOffBy(cuts) {
   const ends = cuts.flat(), linksAt = node => ends.filter(end => end === node).length, most = Math.max(0, ...ends.map(linksAt));
   return [...new Set(ends)].filter(node => linksAt(node) === most);
 }
-const faults = data.faults.map(([node, at, end, name, detail, ...cuts]) => ({ type: 'fault', node, at, end: endOf(end), cutOff: cutOffBy(cuts),
+const faults = data.faults.map(([node, at, end, name, detail, ...cuts]) => ({ type: 'fault', node, at, end: endOf(end), isHold: name === 'hold', cutOff: cutOffBy(cuts),
   text: name.replaceAll('_', ' ').toLowerCase() + (detail ? ': ' + detail : node ? ' ' + who(node) : '') }));
 const standings = data.standings.map(([node, at, end, role, epoch]) => ({ node, at, end: endOf(end), role, epoch }));
 const entries = data.entries.map(([step, index, number, requests]) => ({ type: 'entry', node: 0, step: placeOf(step), index, number, requests, calls: [],

@@ -27,8 +27,8 @@ function copyButton(title, text) {
   return it;
 }
 const standingFaults = () => faults.filter(it => it.at <= bad.at && bad.at <= it.end);
-/// The faults that ended before the violation, the latest first.
-const earlierFaults = () => faults.filter(it => it.end < bad.at).sort((a, b) => b.end - a.end);
+/// The faults that ended before the violation, the latest first, and holds after the others.
+const earlierFaults = () => faults.filter(it => it.end < bad.at).sort((a, b) => a.isHold - b.isHold || b.end - a.end);
 const shareWords = it => it ? Math.round(it[2] / Math.max(1, it[3]) * 100) + '%' + (it === jumpPoint() ? '' : ' before, now ') : '';
 function fillFacts() {
   const add = (className, ...inside) => $('facts').append(element('li', className, ...inside));

@@ -214,6 +214,18 @@ def ignored_children():
 
 @case
 @in_child
+def trap_actions():
+    seen = []
+    signal.signal(signal.SIGTRAP, lambda *_: seen.append("handled"))
+    signal.raise_signal(signal.SIGTRAP)
+    signal.signal(signal.SIGTRAP, signal.SIG_IGN)
+    signal.raise_signal(signal.SIGTRAP)
+    action = ctypes.create_string_buffer(32)
+    return seen, call(13, signal.SIGTRAP, 0, action, 8), action.raw[:8], call(13, signal.SIGTRAP, 8, 0, 8)
+
+
+@case
+@in_child
 def signal_senders():
     own, mask = os.getpid(), block(SIGUSR1, SIGCHLD, signal.SIGPIPE)
     queued = struct.pack("iiixxxxiIq", SIGUSR1, 0, -1, own, os.getuid(), 9).ljust(128, b"\0")

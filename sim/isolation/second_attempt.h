@@ -1,0 +1,19 @@
+#pragma once
+// Lets a system that runs other processes make a run again, with what it has learnt from the first attempt.
+// Only the last attempt is seen outside the worker. All of this does nothing without one.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace pawl::sim {
+
+/// If the step times out now, the run starts again with this word among its remedies(). Empty: it does not.
+void note_remedy(std::string_view word);
+/// Oldest first.
+std::vector<std::string> remedies();
+
+/// The run starts again at once. Discards the events, trace lines and choices that it has reported.
+void discard_reported_run();
+
+}  // namespace pawl::sim
