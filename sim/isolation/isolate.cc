@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <deque>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -164,13 +165,34 @@ class WorkerPool {
 
  private:
   Worker::Outcome submit(Worker& worker, const RunSettings& settings) {
+    constexpr std::size_t kRemediesMax = 3;
+    const bool is_of_seed = settings.choices == nullptr && !settings.branch;
+    std::vector<std::string> remedies;
+    std::unique_lock lock(mutex_);
+    if (const auto known = remedies_.find({settings.seed, settings.at_site});
+        is_of_seed && known != remedies_.end())
+      remedies = known->second;
+    lock.unlock();
+    while (true) {
+      Worker::Outcome outcome = attempt(worker, settings, remedies);
+      const bool is_last = outcome.remedy.empty() || remedies.size() == kRemediesMax ||
+                           std::ranges::count(remedies, outcome.remedy) > 0;
+      const std::scoped_lock again(mutex_);
+      has_seen_hang_ = has_seen_hang_ || (is_last && outcome.has_timed_out);
+      if (is_last) return outcome;
+      remedies.push_back(outcome.remedy);
+      if (is_of_seed) remedies_[{settings.seed, settings.at_site}] = remedies;
+    }
+  }
+
+  Worker::Outcome attempt(Worker& worker, const RunSettings& settings,
+                          const std::vector<std::string>& remedies) {
     Worker::Outcome outcome =
-        worker.run(isolation::encode_request(settings), timeout_of(settings), settings.should_stop);
+        worker.run(isolation::encode_request(settings, remedies), timeout_of(settings), settings.should_stop);
     g_worker_cpu_ns += outcome.cpu_time.count();
     if (!settings.is_trial)
       std::fwrite(outcome.standard_error.data(), 1, outcome.standard_error.size(), stderr);
     const std::scoped_lock lock(mutex_);
-    has_seen_hang_ = has_seen_hang_ || outcome.has_timed_out;
     slowest_step_ = std::max(slowest_step_, outcome.slowest_step);
     return outcome;
   }
@@ -201,6 +223,8 @@ class WorkerPool {
   std::mutex mutex_;
   std::condition_variable released_;
   std::vector<Worker*> idle_;
+  /// By seed and faults at sites, so that the repetitions of a run need not time out again.
+  std::map<std::pair<std::uint64_t, std::string>, std::vector<std::string>> remedies_;
   bool has_seen_hang_ = false;
   std::chrono::nanoseconds slowest_step_{};
 };
