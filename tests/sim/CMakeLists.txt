@@ -75,6 +75,8 @@ external_test(sim_clusters_campaign clusters_test.py campaign Leaders Kinds Acti
 external_test(sim_host_test host_test.py sim)
 external_test(sim_sites_test sites_test.py sim Quick)
 external_test(sim_sites_campaign sites_test.py campaign Slow)
+external_test(sim_races_test races_test.py sim Quick)
+external_test(sim_races_campaign races_test.py campaign Slow)
 external_test(sim_timed_waits_test timed_waits_test.py sim)
 external_test(sim_user_files_test user_files_test.py sim)
 external_test(sim_own_limits_test own_limits_test.py sim)
