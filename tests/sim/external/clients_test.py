@@ -263,7 +263,7 @@ class Verdicts(ClientsTest):
 
     def test_a_damaged_value_is_noticed(self):
         shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
-        self.edit("redis_client.py", ".set(name, value)", ".set(name, value[:9])")
+        self.edit("redis_client.py", '"SET", self.register(key), value)', '"SET", self.register(key), value[:9])')
         self.scenario(server("redis-server"), driver("register", "redis", 'files: "redis_client.py"'), SHORT, code=1,
                       says="never written")
 

@@ -1,12 +1,19 @@
 """What the shipped clients share: reading operations, the time limit, and telling "fail" from "unknown"."""
 
+from __future__ import annotations
+
 import argparse
-import contextlib
 import json
+import math
 import os
 import signal
 import sys
-from typing import Any, Callable, Iterator
+import time
+
+# Each run starts its clients anew, and `typing` is slow to import.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
 
 SERVERS = os.environ["PAWL_SERVERS"].split()
 REPLICAS = os.environ.get("PAWL_REPLICAS", "").split()
@@ -65,22 +72,51 @@ def new_parser(description: str, port: int) -> argparse.ArgumentParser:
     return parser
 
 
-@contextlib.contextmanager
-def time_limit(seconds: float) -> Iterator[None]:
-    def interrupt(*_: object) -> None:
-        raise TimedOut(f"no answer within {seconds} s")
+class TimeLimit:
+    """Raises TimedOut in a call that takes too long. To save system calls, the alarm is only moved when it rings."""
 
-    signal.signal(signal.SIGALRM, interrupt)
-    signal.setitimer(signal.ITIMER_REAL, seconds)
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)
+    def __init__(self) -> None:
+        self.deadline = self.alarm_at = math.inf
+        self.seconds = 0.0
+        signal.signal(signal.SIGALRM, self.on_alarm)
+
+    def start(self, seconds: float) -> None:
+        self.seconds, self.deadline = seconds, time.monotonic() + seconds
+        if self.deadline < self.alarm_at:
+            self.set_alarm(seconds)
+
+    def set_alarm(self, seconds: float) -> None:
+        self.alarm_at = self.deadline
+        signal.setitimer(signal.ITIMER_REAL, max(seconds, 1e-6))
+
+    def on_alarm(self, *_: object) -> None:
+        self.alarm_at = math.inf
+        if (left := self.deadline - time.monotonic()) <= 0:
+            raise TimedOut(f"no answer within {self.seconds} s")
+        if left < math.inf:
+            self.set_alarm(left)
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, *_: object) -> None:
+        self.deadline = math.inf
+
+
+LIMIT = TimeLimit()
+
+
+def time_limit(seconds: float) -> TimeLimit:
+    LIMIT.start(seconds)
+    return LIMIT
 
 
 def disconnect(client: Client) -> None:
-    with contextlib.suppress(Exception, TimedOut), time_limit(TIMEOUT / 10):
-        client.close()
+    try:
+        with time_limit(TIMEOUT / 10):
+            client.close()
+    except (Exception, TimedOut):
+        pass
 
 
 def serve(client: Client) -> None:
@@ -105,4 +141,4 @@ def serve(client: Client) -> None:
             answer = {"type": "fail" if is_certain else "unknown", "error": f"{type(error).__name__}: {error}".strip()}
             disconnect(client)
             connected_to = None
-        print(json.dumps(answer), flush=True)
+        print(json.dumps(answer) + "\n", end="", flush=True)

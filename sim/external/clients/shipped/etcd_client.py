@@ -3,19 +3,31 @@
 # Workloads: cas-register register delete-register set unique-ids lock watch
 # Port: 2379
 
-import base64
-import http.client
+from __future__ import annotations
+
+import binascii
 import json
 import math
 import select
 import socket
-from typing import Any, Optional
 
-from client_loop import Client, Watches, new_parser, serve
+from client_loop import TYPE_CHECKING, Client, Watches, new_parser, serve
+
+if TYPE_CHECKING:
+    from typing import Any, Optional
 
 
 def encode(text: object) -> str:
-    return base64.b64encode(str(text).encode()).decode()
+    return binascii.b2a_base64(str(text).encode(), newline=False).decode()
+
+
+def decode(text: str) -> str:
+    return binascii.a2b_base64(text).decode()
+
+
+def dial(host: str, port: int) -> socket.socket:
+    # A name that is no bytes would load the tables of Unicode.
+    return socket.create_connection((host.encode(), port))  # type: ignore[arg-type]
 
 
 def put(key: object, value: str, **fields: object) -> dict[str, object]:
@@ -32,7 +44,7 @@ class Watch:
     def __init__(self, address: tuple[str, int], key: str, revision: int) -> None:
         self.next_revision, self.unread = revision, b""
         body = json.dumps({"create_request": {"key": encode(key), "start_revision": max(revision, 1)}})
-        self.socket = socket.create_connection(address)
+        self.socket = dial(*address)
         self.socket.sendall(f"POST /v3/watch HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         while b"\r\n\r\n" not in self.unread:
             self.receive()
@@ -51,7 +63,7 @@ class Watch:
         for reply in map(json.loads, lines):
             if "result" not in reply or reply["result"].get("canceled"):
                 raise RuntimeError(reply)
-            changes += [(int(event["kv"]["mod_revision"]), base64.b64decode(event["kv"]["value"]).decode())
+            changes += [(int(event["kv"]["mod_revision"]), decode(event["kv"]["value"]))
                         for event in reply["result"].get("events", ())]
         self.next_revision = max([self.next_revision, *(revision + 1 for revision, _ in changes)])
         return changes
@@ -63,25 +75,46 @@ class Watch:
 class Etcd(Client):
     def __init__(self, port: int) -> None:
         self.port = port
-        self.watches = Watches(lambda key, revision: Watch((self.connection.host, port), f"watched/{key}", revision))
+        self.watches = Watches(lambda key, revision: Watch((self.server, port), f"watched/{key}", revision))
 
     def connect(self, server: str) -> None:
-        self.connection = http.client.HTTPConnection(server, self.port)
-        self.connection.connect()
+        self.server, self.socket = server, dial(server, self.port)
+        self.responses = self.socket.makefile("rb", 1 << 16)
 
     def close(self) -> None:
         self.watches.close()
-        self.connection.close()
+        self.responses.close()
+        self.socket.close()
+
+    def line(self) -> bytes:
+        if not (line := self.responses.readline()).endswith(b"\n"):
+            raise ConnectionError("the server has closed the connection")
+        return line.strip().lower()
+
+    def response(self) -> bytes:
+        """The body. Python's own HTTP client would cost more than etcd does. A cut body is no valid JSON."""
+        self.line()
+        headers = dict(line.replace(b" ", b"").partition(b":")[::2] for line in iter(self.line, b""))
+        if b"content-length" in headers:
+            return self.responses.read(int(headers[b"content-length"]))
+        chunks = []
+        while size := int(self.line(), 16):
+            chunks.append(self.responses.read(size + 2)[:size])
+        while self.line():
+            pass
+        return b"".join(chunks)
 
     def post(self, method: str, **body: object) -> Any:
-        self.connection.request("POST", f"/v3/{method}", json.dumps(body).encode())
-        reply = json.load(self.connection.getresponse())
+        text = json.dumps(body)
+        self.socket.sendall(f"POST /v3/{method} HTTP/1.1\r\nHost: {self.server}:{self.port}\r\n"
+                            f"Content-Length: {len(text)}\r\n\r\n{text}".encode())
+        reply = json.loads(self.response())
         if "header" not in reply:
             raise RuntimeError(reply.get("message", reply))
         return reply
 
     def values(self, **body: object) -> list[str]:
-        return [base64.b64decode(each["value"]).decode() for each in self.post("kv/range", **body).get("kvs", ())]
+        return [decode(each["value"]) for each in self.post("kv/range", **body).get("kvs", ())]
 
     def register_read(self, key: int) -> Optional[str]:
         return next(iter(self.values(key=encode(key))), None)

@@ -4,15 +4,29 @@
 # Port: 5432
 # Needs: psycopg2, Debian's python3-psycopg2 or conda-forge's psycopg2
 
-from typing import Any
+from __future__ import annotations
 
-import psycopg2.extras  # type: ignore
+import select
 
-from client_loop import new_parser, serve
+import psycopg2.extensions  # type: ignore
+
+from client_loop import TYPE_CHECKING, new_parser, serve
 from sql_workloads import SqlClient, add_sql_options
 
+if TYPE_CHECKING:
+    from typing import Any
+
+
+def wait(connection: Any) -> None:
+    """As psycopg2.extras.wait_select, whose module is slow to import."""
+    while (state := connection.poll()) != psycopg2.extensions.POLL_OK:
+        waiting = select.poll()
+        waiting.register(connection, select.POLLIN if state == psycopg2.extensions.POLL_READ else select.POLLOUT)
+        waiting.poll()
+
+
 # Otherwise the library waits in C, where the time limit cannot interrupt it.
-psycopg2.extensions.set_wait_callback(psycopg2.extras.wait_select)
+psycopg2.extensions.set_wait_callback(wait)
 
 
 class Postgres(SqlClient):

@@ -1,24 +1,26 @@
-"""A client of Redis, and of servers that speak its protocol: one server, Sentinel or Cluster."""
+"""A client of Redis, and of servers that speak its protocol: one server, Sentinel or Cluster. It needs no library."""
 # Names: redis
 # Workloads: register cas-register delete-register set counter unique-ids queue lock bank list-append kafka
 # Port: 6379
-# Needs: redis, Debian's python3-redis or conda-forge's redis-py
+
+from __future__ import annotations
 
 import argparse
-import zlib
-from typing import Any
+import binascii
+import itertools
+import socket
 
-import redis.backoff  # type: ignore
-import redis.crc  # type: ignore
-import redis.retry  # type: ignore
+from client_loop import REPLICAS, TYPE_CHECKING, Client, new_parser, serve
 
-from client_loop import REPLICAS, Client, new_parser, serve
+if TYPE_CHECKING:
+    from typing import Any
 
 # A cluster keeps the keys that begin with it on one node, so that one operation can use several.
 TAG = "{pawl}"
 # In a cluster the set has so many keys.
 SET_PARTS = 8
-REFUSALS = ("MISCONF", "MOVED", "CLUSTERDOWN", "MASTERDOWN", "NOREPLICAS", "OOM")
+SLOTS = 16384
+REFUSALS = ("MISCONF", "MOVED", "CLUSTERDOWN", "MASTERDOWN", "NOREPLICAS", "OOM", "READONLY", "LOADING", "EXECABORT")
 CAS = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('set', KEYS[1], ARGV[2]) return 1 end"
 ACQUIRE = "if redis.call('set', KEYS[1], ARGV[1], 'nx', 'px', ARGV[2]) then return redis.call('incr', KEYS[2]) end"
 RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end"
@@ -30,11 +32,87 @@ class NotConnected(Exception):
     pass
 
 
-def open_connection(host: str, port: int) -> Any:
-    # A retry after a broken connection could apply a write twice.
-    connection = redis.Redis(host, port, decode_responses=True, retry=redis.retry.Retry(redis.backoff.NoBackoff(), 0))
-    connection.ping()
-    return connection
+class ResponseError(Exception):
+    pass
+
+
+class Node:
+    """A connection. It never retries, because that could apply a write twice."""
+
+    def __init__(self, host: str, port: int) -> None:
+        # A name that is no bytes would load the tables of Unicode.
+        self.socket = socket.create_connection((host.encode(), port))  # type: ignore[arg-type]
+        self.replies = self.socket.makefile("rb", 1 << 16)
+        try:
+            self("PING")
+        except BaseException:
+            self.close()
+            raise
+
+    def close(self) -> None:
+        self.replies.close()
+        self.socket.close()
+
+    def __call__(self, *command: object) -> Any:
+        self.send(command)
+        return self.reply()
+
+    def send(self, *commands: tuple[object, ...]) -> None:
+        request = []
+        for command in commands:
+            request.append(b"*%d\r\n" % len(command))
+            for word in (str(word).encode() for word in command):
+                request.append(b"$%d\r\n%s\r\n" % (len(word), word))
+        self.socket.sendall(b"".join(request))
+
+    def transaction(self, commands: list[tuple[object, ...]]) -> Any:
+        self.send(("MULTI",), *commands, ("EXEC",))
+        try:
+            self.reply()
+        except ResponseError as error:
+            raise RuntimeError(f"the commands ran without a transaction: {error}") from error
+        # A command that is refused now aborts all.
+        for _ in commands:
+            self.reply()
+        try:
+            return self.reply()
+        except ResponseError as error:
+            if str(error).startswith("EXECABORT"):
+                raise
+            raise RuntimeError(f"a part of the transaction may have happened: {error}") from error
+
+    def words(self, *command: object) -> list[str]:
+        """For a reply that lists strings without line breaks. Those of a set can be thousands."""
+        self.send(command)
+        if not self.replies.peek(1).startswith(b"*"):
+            raise ValueError(self.reply())
+        count = 2 * int(self.line()[1:])
+        text = b"".join(itertools.islice(self.replies, count)).decode(errors="replace")
+        if text.count("\n") < count:
+            raise ConnectionError("the server has closed the connection")
+        return text.split("\r\n")[1::2]
+
+    def line(self) -> bytes:
+        if not (line := self.replies.readline()).endswith(b"\r\n"):
+            raise ConnectionError("the server has closed the connection")
+        return line
+
+    def reply(self) -> Any:
+        line = self.line()
+        kind = line[:1]
+        if kind == b"$":
+            if (size := int(line[1:])) < 0:
+                return None
+            if len(text := self.replies.read(size + 2)) < size + 2:
+                raise ConnectionError("the server has closed the connection")
+            return text[:-2].decode(errors="replace")
+        if kind == b"*":
+            return None if (size := int(line[1:])) < 0 else [self.reply() for _ in range(size)]
+        if kind == b":":
+            return int(line[1:])
+        if kind == b"+":
+            return line[1:-2].decode()
+        raise ResponseError(line[1:-2].decode(errors="replace")) if kind == b"-" else ValueError(line[:100])
 
 
 class Redis(Client):
@@ -43,113 +121,111 @@ class Redis(Client):
         self.set_keys = [f"set{part}" for part in range(SET_PARTS)] if options.cluster else [f"{TAG}set"]
         # The first and last slot of each range, and the address of its node.
         self.ranges: list[tuple[int, int, tuple[str, int]]] = []
-        self.connections: dict[tuple[str, int], Any] = {}
+        self.connections: dict[tuple[str, int], Node] = {}
+
+    def node_at(self, address: tuple[str, int]) -> Node:
+        if address not in self.connections:
+            self.connections[address] = Node(*address)
+        return self.connections[address]
 
     def connect(self, server: str) -> None:
         address = server, self.options.port
         if self.options.cluster:
-            with open_connection(*address) as node:
-                self.ranges = [(first, last, (nodes[0][0] or server, nodes[0][1]))
-                               for first, last, *nodes in node.execute_command("CLUSTER", "SLOTS")]
-            return
+            self.ranges = [(first, last, (nodes[0][0] or server, nodes[0][1]))
+                           for first, last, *nodes in self.node_at(address)("CLUSTER", "SLOTS")]
+            return self.close()
         if self.options.sentinel and server not in REPLICAS:
-            with open_connection(server, self.options.sentinel_port) as sentinel:
-                address = sentinel.sentinel_get_master_addr_by_name(self.options.sentinel)
-        self.ranges = [(0, redis.crc.REDIS_CLUSTER_HASH_SLOTS, address)]
+            sentinel = self.node_at((server, self.options.sentinel_port))
+            host, port = sentinel("SENTINEL", "GET-MASTER-ADDR-BY-NAME", self.options.sentinel)
+            address = host, int(port)
+            self.close()
+        self.ranges = [(0, SLOTS, address)]
 
-    def node_of(self, key: str) -> Any:
-        slot = redis.crc.key_slot(key.encode())
+    def node_of(self, key: str) -> Node:
+        slot = binascii.crc_hqx((TAG[1:-1] if key.startswith(TAG) else key).encode(), 0) % SLOTS
         try:
-            address = next(address for first, last, address in self.ranges if first <= slot <= last)
-            if address not in self.connections:
-                self.connections[address] = open_connection(*address)
-        except (StopIteration, redis.RedisError) as error:
+            return self.node_at(next(address for first, last, address in self.ranges if first <= slot <= last))
+        except (StopIteration, OSError, ResponseError) as error:
             raise NotConnected(error) from error
-        return self.connections[address]
 
-    @property
-    def tagged(self) -> Any:
-        return self.node_of(TAG)
+    def on_key(self, command: str, key: str, *arguments: object) -> Any:
+        return self.node_of(key)(command, key, *arguments)
+
+    def script(self, text: str, keys: list[str], *arguments: object) -> Any:
+        return self.node_of(keys[0])("EVAL", text, len(keys), *keys, *arguments)
 
     def close(self) -> None:
         while self.connections:
-            self.connections.popitem()[1].connection_pool.disconnect()
+            self.connections.popitem()[1].close()
 
     def had_no_effect(self, error: BaseException) -> bool:
-        kinds = NotConnected, redis.ReadOnlyError, redis.BusyLoadingError, redis.exceptions.ExecAbortError
-        return isinstance(error, kinds) or (isinstance(error, redis.ResponseError) and str(error).startswith(REFUSALS))
+        return isinstance(error, NotConnected) or (isinstance(error, ResponseError) and str(error).startswith(REFUSALS))
 
-    def register(self, key: int) -> tuple[Any, str]:
-        name = str(key) if self.options.cluster else f"{TAG}{key}"
-        return self.node_of(name), name
+    def register(self, key: int) -> str:
+        return str(key) if self.options.cluster else f"{TAG}{key}"
 
     def register_read(self, key: int) -> Any:
-        node, name = self.register(key)
-        return node.get(name)
+        return self.on_key("GET", self.register(key))
 
     def register_write(self, key: int, value: str) -> None:
-        node, name = self.register(key)
-        node.set(name, value)
+        self.on_key("SET", self.register(key), value)
 
     def register_cas(self, key: int, source: str, to: str) -> bool:
-        node, name = self.register(key)
-        return bool(node.eval(CAS, 1, name, source, to))
+        return bool(self.script(CAS, [self.register(key)], source, to))
 
     def register_delete(self, key: int) -> None:
-        node, name = self.register(key)
-        node.delete(name)
+        self.on_key("DEL", self.register(key))
 
     def set_add(self, value: str) -> None:
-        key = self.set_keys[zlib.crc32(value.encode()) % len(self.set_keys)]
-        self.node_of(key).sadd(key, value)
+        self.on_key("SADD", self.set_keys[binascii.crc32(value.encode()) % len(self.set_keys)], value)
 
     def set_read(self) -> list[str]:
-        return sorted(value for key in self.set_keys for value in self.node_of(key).smembers(key))
+        return [value for key in self.set_keys for value in self.node_of(key).words("SMEMBERS", key)]
 
     def kafka_send(self, key: int, value: str) -> int:
         # Since Redis 7, this numbers the entries 0-1, 0-2 and so on.
-        return int(self.node_of(f"log{key}").xadd(f"log{key}", {"v": value}, id="0-*").removeprefix("0-"))
+        return int(self.on_key("XADD", f"log{key}", "0-*", "v", value).removeprefix("0-"))
 
     def kafka_poll(self, offsets: dict[str, int]) -> dict[str, Any]:
-        return {key: [(int(name.removeprefix("0-")), fields["v"])
-                      for name, fields in self.node_of(f"log{key}").xrange(f"log{key}", f"0-{offset}")]
+        return {key: [(int(name.removeprefix("0-")), value)
+                      for name, (_, value) in self.on_key("XRANGE", f"log{key}", f"0-{offset}", "+")]
                 for key, offset in offsets.items()}
 
     def counter_add(self, value: int) -> None:
-        self.tagged.incrby(f"{TAG}counter", value)
+        self.on_key("INCRBY", f"{TAG}counter", value)
 
     def counter_read(self) -> int:
-        return int(self.tagged.get(f"{TAG}counter") or 0)
+        return int(self.on_key("GET", f"{TAG}counter") or 0)
 
     def unique_ids_generate(self) -> Any:
-        return self.tagged.incr(f"{TAG}counter")
+        return self.on_key("INCRBY", f"{TAG}counter", 1)
 
     def queue_enqueue(self, value: str) -> None:
-        self.tagged.rpush(f"{TAG}queue", value)
+        self.on_key("RPUSH", f"{TAG}queue", value)
 
     def queue_dequeue(self) -> Any:
-        return self.tagged.lpop(f"{TAG}queue")
+        return self.on_key("LPOP", f"{TAG}queue")
 
     def lock_acquire(self, owner: str, ttl_ms: int) -> Any:
-        return self.tagged.eval(ACQUIRE, 2, f"{TAG}lock", f"{TAG}token", owner, ttl_ms)
+        return self.script(ACQUIRE, [f"{TAG}lock", f"{TAG}token"], owner, ttl_ms)
 
     def lock_release(self, owner: str, token: int) -> None:
-        self.tagged.eval(RELEASE, 1, f"{TAG}lock", owner)
+        self.script(RELEASE, [f"{TAG}lock"], owner)
 
     def bank_open(self, accounts: int, value: int) -> None:
-        self.tagged.msetnx({f"{TAG}{account}": value for account in range(accounts)})
+        self.node_of(TAG)("MSETNX", *(word for account in range(accounts) for word in (f"{TAG}{account}", value)))
 
     def bank_read(self, accounts: int) -> list[Any]:
-        return [balance and int(balance) for balance in self.tagged.mget(f"{TAG}{n}" for n in range(accounts))]
+        return [balance and int(balance) for balance in self.on_key("MGET", *(f"{TAG}{n}" for n in range(accounts)))]
 
     def bank_transfer(self, source: int, to: int, value: int) -> bool:
-        return bool(self.tagged.eval(TRANSFER, 2, f"{TAG}{source}", f"{TAG}{to}", value))
+        return bool(self.script(TRANSFER, [f"{TAG}{source}", f"{TAG}{to}"], value))
 
     def list_append_txn(self, value: list[list[Any]]) -> list[list[Any]]:
-        transaction = self.tagged.pipeline()
-        for function, key, element in value:
-            transaction.get(f"{TAG}{key}") if function == "r" else transaction.append(f"{TAG}{key}", f" {element}")
-        for step, result in zip(value, transaction.execute()):
+        commands: list[tuple[object, ...]] = [
+            ("GET", f"{TAG}{key}") if function == "r" else ("APPEND", f"{TAG}{key}", f" {element}")
+            for function, key, element in value]
+        for step, result in zip(value, self.node_of(TAG).transaction(commands)):
             if step[0] == "r":
                 step[2] = (result or "").split()
         return value

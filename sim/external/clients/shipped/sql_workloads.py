@@ -1,9 +1,13 @@
 """The workloads in SQL, for the clients of PostgreSQL and MySQL. Each operation is one transaction."""
 
-import argparse
-from typing import Any, Optional
+from __future__ import annotations
 
-from client_loop import REPLICAS, Client, Refused
+import argparse
+
+from client_loop import REPLICAS, TYPE_CHECKING, Client, Refused
+
+if TYPE_CHECKING:
+    from typing import Any, Optional
 
 TABLES = ("pawl_values (k integer primary key, v {text})",
           "pawl_items (id serial primary key, v {text})",
