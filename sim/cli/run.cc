@@ -10,6 +10,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "sim/cli/saved_failure.h"
 #include "sim/cli/totals.h"
 #include "sim/cli/verdict.h"
+#include "sim/evidence/evidence.h"
 #include "sim/run/coverage_report.h"
 #include "sim/run/determinism.h"
 #include "sim/run/results.h"
@@ -160,9 +162,7 @@ class Campaign {
   /// After run(). False if a report was asked for and cannot be written.
   bool write_report(const Invocation& invocation) const {
     if (!asked_.wants_report || !seed_to_report_ || is_interrupted()) return true;
-    RunSettings settings;
-    settings.seed = *seed_to_report_;
-    settings.oracles_off = asked_.campaign.oracles_off;
+    const RunSettings settings = settings_of_seed(*seed_to_report_);
     return leave_report(asked_.out, scenario_.runs(), settings, invocation,
                         place_of(invocation, settings.seed, asked_.evidence));
   }
@@ -173,17 +173,30 @@ class Campaign {
     return asked_.rerun_every != 0 && mix(number) % asked_.rerun_every == 0;
   }
 
-  RunnerSource with_sampled_seeds(const RunnerSource& source) const {
-    return with_determinism_check(source, [this](std::uint64_t seed) {
+  RunnerSource with_sampled_seeds(const RunnerSource& source) {
+    const auto is_checked = [this](std::uint64_t seed) {
       return is_sampled(seed) || (asked_.rerun_every != 0 && seed == asked_.campaign.first_seed);
-    });
+    };
+    return with_determinism_check(source, is_checked, repeats_later());
+  }
+
+  /// The failures that may leave evidence are repeated only once, by the run that makes it. The spare runner
+  /// does that, which also shows whether a failure depends on what earlier seeds have left in its own.
+  RepeatLater repeats_later() {
+    return [this](const RunResult& result, const EventLog& events) {
+      const std::scoped_lock lock(mutex_);
+      // Jobs do not end in the order of their seeds.
+      if (put_off_[result.violation->oracle]++ >= kEvidenceMax + asked_.campaign.job_count - 1) return false;
+      unrepeated_[result.seed] = events;
+      return true;
+    };
   }
 
   void run_seeds(const RunnerSource& source, const CampaignSettings& settings) {
     bar_.emplace(Extent{settings.run_count, time_});
     bar_->show(0, progress_words(report_.sum));
     run_campaign(with_sampled_seeds(source), settings, [&](const RunResult& result) {
-      account(result, {});
+      account(result, result.seed, {});
       // A terminal has the bar.
       if (asked_.is_default_campaign && !result.violation && isatty(STDERR_FILENO) != 1)
         fmt::print(stderr, "  {} of {} seeds done\n", report_.sum.runs, settings.run_count);
@@ -207,7 +220,7 @@ class Campaign {
       bar_.emplace(Extent{1, std::nullopt});
       bar_->show(0, fmt::format("seed {}: listing its sites", first.seed));
       const RunResult listing = (shard.index == 1 ? with_sampled_seeds(source) : source)()(first);
-      if (shard.index == 1) account(listing, first.at_site);
+      if (shard.index == 1) account(listing, first.seed, first.at_site);
       bar_->clear();
       if (listing.violation || !listing.unknown.empty()) {
         fmt::print(asked_.out, "seed {} does not pass without a fault at a site, so none is struck\n",
@@ -252,23 +265,59 @@ class Campaign {
     bar_.emplace(Extent{settings.run_count, std::nullopt});
     std::uint64_t done = 0;
     const auto is_checked = [this](std::uint64_t number) { return is_sampled(number); };
-    run_campaign(with_determinism_check(numbered, is_checked), settings, [&](RunResult result) {
-      const std::string& at_site = round.runs[std::exchange(result.seed, place.seed) - 1];
-      account(result, at_site);
-      if (!result.violation && result.unknown.empty()) plan.add_new_sites(at_site, result.sites);
-      bar_->show(++done, progress_words(report_.sum));
-    });
+    run_campaign(with_determinism_check(numbered, is_checked, repeats_later()), settings,
+                 [&](RunResult result) {
+                   const std::uint64_t number = std::exchange(result.seed, place.seed);
+                   const std::string& at_site = round.runs[number - 1];
+                   account(result, number, at_site);
+                   if (!result.violation && result.unknown.empty()) plan.add_new_sites(at_site, result.sites);
+                   bar_->show(++done, progress_words(report_.sum));
+                 });
     bar_->clear();
   }
 
-  void account(const RunResult& result, const std::string& at_site) {
+  /// Of a run whose evidence has been made.
+  using Evidence = std::optional<std::expected<void, std::string>>;
+
+  /// `number` is the seed by which the determinism check knows the run.
+  void account(RunResult result, std::uint64_t number, const std::string& at_site) {
+    const Evidence evidence = repeat_if_put_off(result, number, at_site);
     report_.sum.add(result);
-    if (!is_good(result)) take(result, at_site);
+    if (!is_good(result)) take(result, at_site, evidence);
     if (!result.violation && !result.was_interrupted && !seed_to_report_) seed_to_report_ = result.seed;
   }
 
+  RunSettings settings_of_seed(std::uint64_t seed) const {
+    RunSettings settings;
+    settings.seed = seed;
+    settings.oracles_off = asked_.campaign.oracles_off;
+    return settings;
+  }
+
+  Evidence repeat_if_put_off(RunResult& result, std::uint64_t number, const std::string& at_site) {
+    std::unique_lock lock(mutex_);
+    const auto events = unrepeated_.extract(number);
+    lock.unlock();
+    if (!events) return std::nullopt;
+    const Invocation invocation = invocation_of(
+        {.seed = result.seed, .violation = {}, .unknown = {}, .thin = {}, .evidence = {}, .at_site = at_site},
+        report_.invocation);
+    const EvidencePlace place = place_of(invocation, result.seed, asked_.evidence);
+    const bool leaves_evidence = !place.is_unwanted && kept_[result.violation->oracle] < kEvidenceMax;
+    const RunSettings settings = settings_of_seed(result.seed);
+    Evidence evidence;
+    repeat_failure(result, events.mapped(), with_site_faults(scenario_, at_site).runs(), settings,
+                   [&](const Runner& runner) {
+                     if (leaves_evidence)
+                       evidence = write_evidence(runner, settings, invocation, place.folder, {});
+                   });
+    // This removes only an empty folder.
+    if (leaves_evidence && !evidence) rmdir(place.folder.c_str());
+    return evidence;
+  }
+
   /// Keeps a bad run: its failure stays though the campaign goes on.
-  void take(const RunResult& result, const std::string& at_site) {
+  void take(const RunResult& result, const std::string& at_site, const Evidence& evidence) {
     BadRun bad{.seed = result.seed,
                .violation = result.violation,
                .unknown = result.unknown,
@@ -286,11 +335,10 @@ class Campaign {
       ++untold_;
     const bool is_examined = is_kept && !is_nondeterministic(result);
     if (is_examined) {
-      RunSettings settings;
-      settings.seed = result.seed;
-      settings.oracles_off = asked_.campaign.oracles_off;
-      bad.evidence = leave_evidence(asked_.out, scenario.runs(), settings, invocation,
-                                    place_of(invocation, result.seed, asked_.evidence), {});
+      const EvidencePlace place = place_of(invocation, result.seed, asked_.evidence);
+      bad.evidence = evidence ? tell_evidence(asked_.out, *evidence, place)
+                              : leave_evidence(asked_.out, scenario.runs(), settings_of_seed(result.seed),
+                                               invocation, place, {});
     }
     if (is_examined && asked_.minimizes && kept_[result.violation->oracle] == 1 && !is_interrupted()) {
       FailingRun failing;
@@ -317,6 +365,11 @@ class Campaign {
   std::optional<std::uint64_t> seed_to_report_;
   /// By the oracle's name.
   std::map<std::string, std::uint64_t> kept_;
+  /// Guards the two below.
+  std::mutex mutex_;
+  std::map<std::string, std::uint64_t> put_off_;
+  /// The failures that wait for their repeat, by seed.
+  std::map<std::uint64_t, EventLog> unrepeated_;
 };
 
 std::optional<std::vector<ScenarioFile>> read_all(const Subject& subject,

@@ -23,7 +23,11 @@ std::string leave_evidence(std::FILE* out, const Runner& runner, const RunSettin
           "the violation did not repeat, so the evidence shows another run: the system is not deterministic");
     return result;
   };
-  const auto written = write_evidence(checked, settings, invocation, place.folder, insight);
+  return tell_evidence(out, write_evidence(checked, settings, invocation, place.folder, insight), place);
+}
+
+std::string tell_evidence(std::FILE* out, const std::expected<void, std::string>& written,
+                          const EvidencePlace& place) {
   if (written)
     fmt::print(out, "  evidence: {} (open timeline.html)\n{}", place.folder,
                explain_core_files(place.folder));

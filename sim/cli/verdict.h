@@ -2,6 +2,7 @@
 // A run that is not good, told on the terminal, with its evidence.
 
 #include <cstdio>
+#include <expected>
 #include <string>
 
 #include "sim/cli/options.h"
@@ -19,6 +20,9 @@ void tell_verdict(std::FILE* out, const Invocation& invocation, const RunResult&
 /// there is none.
 std::string leave_evidence(std::FILE* out, const Runner& runner, const RunSettings& settings,
                            const Invocation& invocation, const EvidencePlace& place, const Insight& insight);
+/// The last part of that: says where write_evidence() has left it, or why it could not.
+std::string tell_evidence(std::FILE* out, const std::expected<void, std::string>& written,
+                          const EvidencePlace& place);
 
 /// As leave_evidence(), for a run without a violation. False if the files cannot be written.
 bool leave_report(std::FILE* out, const Runner& runner, const RunSettings& settings,

@@ -108,7 +108,8 @@ void show_counterexample(const Judged& judged, const Witnessed& seen, TimelineIn
 /// it.
 void keep_story_around(std::uint64_t step, const Runner& runner, RunSettings settings, Witnessed& seen) {
   constexpr std::uint64_t kEventsAfterMax = 5'000;
-  if (seen.result.events <= step + kEventsAfterMax) return;
+  constexpr std::uint64_t kEventsAlwaysKept = 20'000;
+  if (seen.result.events <= std::max(step + kEventsAfterMax, kEventsAlwaysKept)) return;
   settings.trace = nullptr;
   settings.record = nullptr;
   settings.story = &seen.story;

@@ -11,12 +11,9 @@
 namespace pawl::sim {
 namespace {
 
-/// This many failures per runner are also repeated by a new runner, which has no state from earlier seeds.
-constexpr int kFreshRepeatsMax = 3;
-
 struct LoggedRun {
   RunResult result;
-  std::vector<RunProgress> events;
+  EventLog events;
 };
 
 LoggedRun run_logged(const Runner& runner, RunSettings settings) {
@@ -114,33 +111,54 @@ std::string first_differing_call(std::uint64_t event, const Runner& runner, cons
   return text;
 }
 
+void blame_determinism(RunResult& first, Violation difference, const Runner& runner,
+                       const RunSettings& settings) {
+  if (first.figure(kSystemCallsFigure) > 0)
+    difference.detail += first_differing_call(difference.step, runner, without_outputs(settings));
+  first.violation = std::move(difference);
+  first.unknown.clear();
+  first.floors.clear();
+}
+
 }  // namespace
 
-RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std::uint64_t seed)> is_sampled) {
-  return [source = std::move(source), is_sampled = std::move(is_sampled)]() -> Runner {
-    return [source, is_sampled, runner = source(), fresh_repeats = 0](const RunSettings& settings) mutable {
+RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std::uint64_t seed)> is_sampled,
+                                    RepeatLater repeats_later) {
+  return [source = std::move(source), is_sampled = std::move(is_sampled),
+          repeats_later = std::move(repeats_later)]() -> Runner {
+    return [is_sampled, repeats_later, runner = source()](const RunSettings& settings) {
       Findings oracles;
       oracles.switch_off(settings.oracles_off);
       if (!oracles.is_enabled(kDeterminismRule.name)) return runner(settings);
       LoggedRun first = run_logged(runner, settings);
-      if (first.result.was_interrupted || (!first.result.violation && !is_sampled(settings.seed)))
-        return std::move(first.result);
-      const RunSettings again = without_outputs(settings);
-      auto difference = first_difference(first, run_logged(runner, again));
-      if (!difference && first.result.violation && fresh_repeats < kFreshRepeatsMax) {
-        ++fresh_repeats;
-        difference = first_difference(first, run_logged(source(), again));
-      }
-      if (difference) {
-        if (first.result.figure(kSystemCallsFigure) > 0)
-          difference->detail += first_differing_call(difference->step, runner, again);
-        first.result.violation = std::move(difference);
-        first.result.unknown.clear();
-        first.result.floors.clear();
-      }
+      const bool is_done = first.result.violation ? repeats_later && repeats_later(first.result, first.events)
+                                                  : !is_sampled(settings.seed);
+      if (first.result.was_interrupted || is_done) return std::move(first.result);
+      if (auto difference = first_difference(first, run_logged(runner, without_outputs(settings))))
+        blame_determinism(first.result, *std::move(difference), runner, settings);
       return std::move(first.result);
     };
   };
+}
+
+void repeat_failure(RunResult& first, const EventLog& events, const Runner& runner,
+                    const RunSettings& settings, const std::function<void(const Runner&)>& use) {
+  struct Differs {
+    Violation difference;
+  };
+  bool has_repeated = false;
+  const Runner comparing = [&](const RunSettings& again) {
+    if (std::exchange(has_repeated, true)) return runner(again);
+    LoggedRun second = run_logged(runner, again);
+    if (auto difference = first_difference({first, events}, second)) throw Differs{*std::move(difference)};
+    return std::move(second.result);
+  };
+  try {
+    use(comparing);
+    if (!has_repeated) comparing(without_outputs(settings));
+  } catch (Differs& differs) {
+    blame_determinism(first, std::move(differs.difference), runner, settings);
+  }
 }
 
 bool is_nondeterministic(const RunResult& result) {

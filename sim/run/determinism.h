@@ -3,15 +3,29 @@
 
 #include <cstdint>
 #include <functional>
+#include <vector>
 
 #include "sim/run/run.h"
 
 namespace pawl::sim {
 
+/// The events of a run, with which those of another are compared.
+using EventLog = std::vector<RunProgress>;
+
+/// Gets a failing run before it is repeated. Returns true if it takes over, and calls repeat_failure() later.
+/// May be called on any thread.
+using RepeatLater = std::function<bool(const RunResult& result, const EventLog& events)>;
+
 /// Wraps `source` so that every failing run, and every run whose seed `is_sampled`, is repeated. A run that
-/// differs becomes a violation of `deterministic` at the first differing event. Each runner may briefly
-/// hold a second runner of `source`.
-RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std::uint64_t seed)> is_sampled);
+/// differs becomes a violation of `deterministic` at the first differing event.
+RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std::uint64_t seed)> is_sampled,
+                                    RepeatLater repeats_later = {});
+
+/// Repeats the failing run `first` with `runner`, and turns it into that violation if the two differ. `use`
+/// may make the repeat serve another purpose too: its first run with the runner that it gets must be the
+/// whole run of `settings`. If that differs, `use` is left by an exception.
+void repeat_failure(RunResult& first, const EventLog& events, const Runner& runner,
+                    const RunSettings& settings, const std::function<void(const Runner&)>& use);
 
 bool is_nondeterministic(const RunResult& result);
 
