@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <cmath>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -37,6 +38,13 @@ ExitCode cause(const Subject& subject, FailingRun& asked) {
   settings.show = [&](std::uint64_t points, std::uint64_t runs) {
     bar->show(static_cast<std::uint64_t>(100 * settings.trials.spent()),
               fmt::format("{} points, {} runs", points, runs));
+  };
+  settings.warn = [&](double times) {
+    bar->clear();
+    const std::chrono::duration<double> budget = seconds_of(asked);
+    fmt::print("These runs are too slow to find one step in this time; that needs about --seconds {:.0f}.\n",
+               std::ceil(times * budget.count()));
+    std::fflush(stdout);
   };
   const auto cause = find_cause(settings);
   bar.reset();

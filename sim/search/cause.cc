@@ -1,6 +1,7 @@
 #include "sim/search/cause.h"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <utility>
 
@@ -9,17 +10,32 @@ namespace {
 
 /// Seeds of branches are far from those that people type.
 constexpr std::uint64_t kBranchSeeds = 0x6272616e63680000U;
+/// Fewer would say nothing.
+constexpr std::uint64_t kPointsMin = 4;
+constexpr std::uint64_t kBranchesMin = 6;
+/// Beside the branches. Those may also take longer than the failing run.
+constexpr std::uint64_t kOtherRuns = 3;
+constexpr double kCostMargin = 1.25;
 
 class CauseSearch {
  public:
   explicit CauseSearch(const CauseSettings& settings) : settings_(settings), trials_(settings.trials) {}
 
   std::expected<Cause, std::string> search() {
-    const RunResult failing = trials_.run(settings_.start, {});
+    RunSettings timed;
+    timed.progress = [&](const RunProgress& progress) {
+      if (progress.stage == RunProgress::Stage::Event) event_times_.push_back(progress.at);
+    };
+    const double spent_before = settings_.trials.spent();
+    const RunResult failing = trials_.run(settings_.start, timed);
     if (!failing.violation) return std::unexpected("the run has no violation: there is nothing to explain");
     cause_.violation = *failing.violation;
     cause_.failure = failure_of(*failing.violation);
-    look_around(failing);
+    // The checker says only in the end that a run went wrong long before.
+    const std::uint64_t step = failing.violation->step;
+    const std::uint64_t last = step > 0 ? std::min(step, failing.events) : failing.events;
+    fit_into_time(last, settings_.trials.spent() - spent_before);
+    look_around(last);
     narrow_down();
     cause_.lines = trace_between(cause_.before_jump.event, cause_.after_jump.event);
     cause_.was_cut_short = cause_.after_jump.event - cause_.before_jump.event > 1;
@@ -28,12 +44,28 @@ class CauseSearch {
   }
 
  private:
-  /// Points from one end of the run to the other. At its end the failure is certain.
-  void look_around(const RunResult& failing) {
-    const std::uint64_t count = std::min(std::max<std::uint64_t>(settings_.point_count, 1), failing.events);
-    for (std::uint64_t i = 0; i < count && !(i > 0 && trials_.is_over()); ++i)
-      add(judge(failing.events * i / count));
-    add({failing.events, SimTime{} + failing.simulated, settings_.branch_count, settings_.branch_count});
+  /// `run_cost` is the share of the time that one run takes.
+  void fit_into_time(std::uint64_t events, double run_cost) {
+    const auto cost = [&] {
+      const std::uint64_t halvings = std::bit_width(events / point_count_);
+      return kCostMargin * run_cost *
+             static_cast<double>((point_count_ + halvings) * branch_count_ + kOtherRuns);
+    };
+    while (cost() > 1 && point_count_ > kPointsMin) --point_count_;
+    while (cost() > 1 && branch_count_ > kBranchesMin) --branch_count_;
+    if (cost() > 1 && settings_.warn) settings_.warn(cost());
+  }
+
+  SimTime time_of(std::uint64_t event) const {
+    return event == 0 || event_times_.empty() ? SimTime{}
+                                              : event_times_[std::min(event, event_times_.size()) - 1];
+  }
+
+  /// Points from the start of the run to the violation, at which the failure is certain.
+  void look_around(std::uint64_t last) {
+    const std::uint64_t count = std::min(point_count_, last);
+    for (std::uint64_t i = 0; i < count && !(i > 0 && trials_.is_over()); ++i) add(judge(last * i / count));
+    add({last, time_of(last), branch_count_, branch_count_});
   }
 
   /// Halves the piece of the run in which the share rises most, until it is one step.
@@ -67,12 +99,9 @@ class CauseSearch {
   }
 
   CausePoint judge(std::uint64_t event) {
-    std::vector<Trial> branches(settings_.branch_count, settings_.start);
+    std::vector<Trial> branches(branch_count_, settings_.start);
     for (Trial& branch : branches) branch.branch = Branch{event, kBranchSeeds + next_seed_++};
-    RunSettings prefix;
-    prefix.events_max = std::max<std::uint64_t>(event, 1);
-    CausePoint point{event, SimTime{} + trials_.run(settings_.start, prefix).simulated, 0, 0};
-    if (event == 0) point.at = {};
+    CausePoint point{event, time_of(event), 0, 0};
     point.failures = trials_.all_failing(branches, cause_.failure, kEventsMax).size();
     // Those that were not made in time are not counted.
     point.branches = trials_.made();
@@ -110,6 +139,9 @@ class CauseSearch {
   const CauseSettings& settings_;
   Trials trials_;
   Cause cause_;
+  std::uint64_t point_count_ = std::max<std::uint64_t>(settings_.point_count, 1);
+  std::uint64_t branch_count_ = settings_.branch_count;
+  std::vector<SimTime> event_times_;
   std::uint64_t next_seed_ = 0;
 };
 

@@ -54,11 +54,13 @@ struct CauseSettings {
   TrialSettings trials;
   /// The failing run.
   Trial start;
-  /// Moments to begin with, spread evenly, and branches at each.
+  /// Moments to begin with, spread evenly, and branches at each. Both are less if the time is short.
   std::uint64_t point_count = 12;
   std::uint64_t branch_count = 24;
   /// Told now and then, on the calling thread, how many moments were judged.
   std::function<void(std::uint64_t points, std::uint64_t runs)> show;
+  /// Told at the start if even the fewest would take so many times the time that there is.
+  std::function<void(double times)> warn;
 };
 
 /// An error says why there is nothing to explain.
