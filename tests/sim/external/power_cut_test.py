@@ -139,7 +139,7 @@ while True:
         command = f"mkdir -p w; sync; cd w; {run} look; {run} repeat & exec {LISTEN}"
         poll = python("import socket, time\nwhile True: time.sleep(1); socket.socket().connect_ex(('db', 80))")
         self.scenario(server(command, f'files: ["{STORIES}", "{HERE}/failed_syncs.py", "{HERE}/behaviours.py"]'),
-                      block("driver", poll), fault("FAILED_DISK", 30), faults_ms=40_000, warmup_ms=100)
+                      block("driver", poll, "endless: true"), fault("FAILED_DISK", 30), faults_ms=40_000, warmup_ms=100)
         self.sim("run s.textproto --no-evidence --rerun-every 0 --keep kept")
         self.assertEqual({story: set(fates) for story, fates in AFTER_A_FAILED_SYNC.items()},
                          fates_in((self.directory / "kept/seed-1/db.log").read_text()))
