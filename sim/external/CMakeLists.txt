@@ -21,8 +21,8 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   pkg_check_modules(capstone REQUIRED IMPORTED_TARGET GLOBAL capstone)
   pkg_check_modules(libdw REQUIRED IMPORTED_TARGET GLOBAL libdw)
   add_sources(linux linux call_table kernel supervisor)
-  add_sources(linux linux/tracing call_filter call_log debug_registers interrupter progress_watch shared_image
-              thread_table tracer)
+  add_sources(linux linux/tracing call_filter call_log counter_trap debug_registers dormant_threads interrupter
+              progress_watch shared_image thread_table tracer)
   add_sources(linux linux/threads counting_loops crash_watch family futexes process_rows processes signal_rows signals
               spin_loops trap_signal)
   add_sources(linux linux/time cpu_clocks time_rows timers virtual_clock)
@@ -30,7 +30,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   add_sources(linux linux/descriptors copies descriptor_copies descriptor_rows descriptors held_files io_waits
               polling streams transfer_call transfers)
   add_sources(linux linux/files async_io disk_calls file_attributes file_locks file_names file_rows file_status
-              file_watches files listings named_pipes paths)
+              file_watches files listings mapped_writes named_pipes paths)
   add_sources(linux linux/sockets datagrams interfaces local_sockets socket_addresses socket_options socket_refusal
               socket_rows socket_tables sockets)
   add_sources(linux linux/machine machine machine_rows proc_files resource_limits scheduling system_files)
@@ -71,8 +71,11 @@ add_custom_command(OUTPUT ${voidstar_source} VERBATIM
                    DEPENDS ${voidstar} host/embed_voidstar.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 pawl_library(pawl_sim_embedded ${embedded_source} ${voidstar_source})
 
-add_sources(rest host antithesis gap_list host host_machine host_record preparation running_command templates
-            thread_choices)
+# What each step of a host passes through.
+add_sources(hosts host antithesis gap_list host host_machine host_record running_command templates thread_choices)
+pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor)
+
+add_sources(rest host disk_cache preparation real_inputs)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites leader_watch
             loss_log member_watch own_limits run_holds run_results run_style server_guide service_watch site_nemesis site_table
@@ -80,7 +83,8 @@ add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_
 add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
             node_directories scenario server_guess shared_fields test_verb workload_reader)
 pawl_library(pawl_sim_external ${rest}
-  LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
+  LIBS pawl_sim_hosts pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
+       pawl_sim_scenario)
 # It instantiates the simulator's templates, which is most of the compile time.
 set_source_files_properties(run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The programs' processes take nearly all of the time.

@@ -253,6 +253,10 @@ void World<S>::go_on() {
       note_stage_done();
       begin_next_stage();
     }
+    if constexpr (requires { S::takes_news_for_hosts(plan_); })
+      while (S::takes_news_for_hosts(plan_))
+        for (std::uint64_t n = 1; n <= plan_.hosts; ++n)
+          if (hosts_.is_up(HostId{n})) hosts_.feed(HostId{n}, Woken{});
     note(event);
     if (trace_.events() == early_check && !settings_.stop_before_event) run_checker();
     if (trace_.events() >= settings_.events_max && stage_ != Stage::Over)

@@ -8,6 +8,7 @@
 #include "sim/search/hold_places.h"
 #include "sim/search/hush.h"
 #include "sim/search/reduce.h"
+#include "sim/search/shorten.h"
 
 namespace pawl::sim {
 namespace {
@@ -23,6 +24,8 @@ constexpr double kTurn = 0.1;
 /// A person reads so many at a glance. For a run of more, all begins anew so often.
 constexpr std::uint64_t kAtAGlance = 20;
 constexpr int kDescentsMax = 6;
+/// Of the time, for a run that also has operations to remove.
+constexpr double kShareBeforeShortening = 0.6;
 /// Fewer runs that bring nothing say nothing.
 constexpr std::uint64_t kRunsInVainMax = 400;
 
@@ -95,7 +98,8 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   smallest.events_max = std::min(smallest.events_max, 2 * smallest.result.events);
   // Perhaps nothing at all needs to happen.
   const std::vector<Trial> quiet{trial_of({})};
-  if (trials.first_failing(quiet, smallest.failure, events_allowed(smallest)))
+  if (!lists_needs(smallest.choices) &&
+      trials.first_failing(quiet, smallest.failure, events_allowed(smallest)))
     keep_if_smaller(trials, quiet.front(), smallest);
   std::uint64_t next_seed = settings.start.seed;
   if (settings.show) settings.show("narrowing down holds", smallest, trials.run_count());
@@ -103,11 +107,24 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   // A descent may come by luck to where failures are rare, and never leave.
   const Smallest first = smallest;
   remove_noise(trials, smallest);
-  descend(settings, trials, next_seed, smallest);
-  for (int i = 1; i < kDescentsMax && smallest.size() > kAtAGlance && !trials.is_over(); ++i) {
-    Smallest other = first;
-    descend(settings, trials, next_seed, other);
-    if (other.size() < smallest.size()) smallest = std::move(other);
+  const bool can_shorten = has_needs(smallest);
+  if (can_shorten) trials.end_at_most_at(kShareBeforeShortening);
+  // Short runs are cheap, so a failure that needs little noise is shortened first.
+  if (!can_shorten || (smallest.size() > kLeftOutQuickly && !lists_needs(smallest.choices))) {
+    descend(settings, trials, next_seed, smallest);
+    for (int i = 1; i < kDescentsMax && smallest.size() > kAtAGlance && !trials.is_over(); ++i) {
+      Smallest other = first;
+      descend(settings, trials, next_seed, other);
+      if (other.size() < smallest.size()) smallest = std::move(other);
+    }
+  }
+  trials.end_at_most_at(1);
+  if (can_shorten) {
+    if (settings.show) settings.show("removing operations and time", smallest, trials.run_count());
+    cut_after_counterexample(trials, smallest);
+    shorten(trials, smallest);
+    if (settings.show) settings.show("removing choices", smallest, trials.run_count());
+    leave_out(trials, smallest);
   }
   if (settings.show) settings.show("shrinking values", smallest, trials.run_count());
   bring_near(trials, smallest);

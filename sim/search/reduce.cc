@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
+
+#include "sim/run/needs.h"
 
 namespace pawl::sim {
 namespace {
@@ -20,7 +23,8 @@ std::vector<Name> names_of(const ChoiceList& list) {
 
 void erase(ChoiceList& list, const Name& name) {
   const auto stream = list.streams.find(name.first);
-  if (stream == list.streams.end()) return;
+  // Without that choice the list would be shorter, but the run would have all its needs again.
+  if (stream == list.streams.end() || name.second.label == kOnlyListedNeeds) return;
   stream->second.erase(name.second);
   if (stream->second.empty()) list.streams.erase(stream);
 }
@@ -63,8 +67,7 @@ std::vector<Chunk> chunks_by(const ChoiceList& list, const KeyOf& key_of) {
   return sorted;
 }
 
-std::vector<Chunk> chunks_of(const ChoiceList& list, std::size_t size) {
-  const std::vector<Name> names = names_of(list);
+std::vector<Chunk> chunks_of(const std::vector<Name>& names, std::size_t size) {
   std::vector<Chunk> chunks;
   for (std::size_t begin = 0; begin < names.size(); begin += size)
     chunks.emplace_back(names.begin() + static_cast<std::ptrdiff_t>(begin),
@@ -96,8 +99,28 @@ void leave_out(Trials& trials, Smallest& smallest) {
   leave_out_each(trials, chunks_by(smallest.choices, stream), smallest);
   for (std::size_t size = smallest.size() / 2; size > 1 && !trials.is_over();
        size = std::min(size / 2, smallest.size() / 2))
-    leave_out_each(trials, chunks_of(smallest.choices, size), smallest);
-  while (!trials.is_over() && leave_out_each(trials, chunks_of(smallest.choices, 1), smallest)) {
+    leave_out_each(trials, chunks_of(names_of(smallest.choices), size), smallest);
+  while (!trials.is_over() && leave_out_each(trials, chunks_of(names_of(smallest.choices), 1), smallest)) {
+  }
+}
+
+void leave_out_label(Trials& trials, std::string_view label, Smallest& smallest) {
+  const auto names_with_label = [&] {
+    std::vector<Name> names = names_of(smallest.choices);
+    std::erase_if(names, [&](const Name& name) { return name.second.label != label; });
+    return names;
+  };
+  std::map<std::string, Chunk> by_stream;
+  for (const Name& name : names_with_label()) by_stream[name.first].push_back(name);
+  std::vector<Chunk> streams;
+  for (auto& [stream, chunk] : by_stream) streams.push_back(std::move(chunk));
+  leave_out_each(trials, streams, smallest);
+  for (std::size_t size = SIZE_MAX; size > 1 && !trials.is_over();) {
+    // Those with equal numbers happen at about the same time.
+    std::vector<Name> names = names_with_label();
+    std::ranges::sort(names, {}, [](const Name& name) { return std::tie(name.second.number, name.first); });
+    size = std::max<std::size_t>(1, std::min(size, names.size()) / 2);
+    leave_out_each(trials, chunks_of(names, size), smallest);
   }
 }
 

@@ -54,7 +54,9 @@ class Trials {
   RunResult run(const Trial& trial, RunSettings more);
 
   /// Until the next call the time is over when this share of it is used up.
-  void end_at(double share) { end_at_ = share < 1 ? share : 1; }
+  void end_at(double share) { end_at_ = share < end_max_ ? share : end_max_; }
+  /// The same, and no end_at() goes beyond it.
+  void end_at_most_at(double share) { end_at_ = end_max_ = share; }
   bool is_over() const { return settings_.spent() >= end_at_; }
   std::uint64_t made() const { return made_; }
   std::uint64_t run_count() const { return run_count_; }
@@ -68,6 +70,7 @@ class Trials {
 
   TrialSettings settings_;
   double end_at_ = 1;
+  double end_max_ = 1;
   /// One for each job.
   std::vector<Runner> runners_;
   std::atomic<std::uint64_t> run_count_ = 0;

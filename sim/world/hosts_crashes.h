@@ -70,7 +70,11 @@ template <System S>
 void Hosts<S>::doom(HostId id, const Doom& doom) {
   Host& host = at(id);
   host.doom = doom;
-  if (doom.aim == kAimNow) execute_doom(host);
+  if (doom.aim == kAimNow) return execute_doom(host);
+  // A doom strikes in a step, and such a node may have none for hours.
+  if constexpr (requires { S::kDoomedStepWithin; })
+    plan_wake(host, std::min(host.wake_asked,
+                             host.clock.read(parts_.queue.now()).monotonic + S::kDoomedStepWithin));
 }
 
 /// A node with `kill_process(restart_at)` stands for a whole machine. It lives on, and restarts its process.

@@ -72,6 +72,8 @@ external_test(sim_clusters_test clusters_test.py sim Leaders.test_a_sign_aims_th
               Kinds.test_an_outage_is_one_fault_with_slow_clients
               Actions.test_members_come_and_go_in_order_and_the_clients_follow)
 external_test(sim_clusters_campaign clusters_test.py campaign Leaders Kinds Actions Defaults)
+external_test(sim_costs_test costs_test.py sim Costs Cache)
+external_test(sim_costs_campaign costs_test.py campaign Slow)
 external_test(sim_host_test host_test.py sim)
 external_test(sim_sites_test sites_test.py sim Quick)
 external_test(sim_sites_campaign sites_test.py campaign Slow)

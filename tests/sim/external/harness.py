@@ -25,7 +25,8 @@ class SimTest(unittest.TestCase):
         self.directory = pathlib.Path(directory.name)
         self.scratch = self.directory / "scratch"
         self.scratch.mkdir()
-        self.environment = {**os.environ, "TMPDIR": str(self.scratch), "PAWL_SIM_CHECK_NAMES": "1"}
+        self.environment = {**os.environ, "TMPDIR": str(self.scratch), "PAWL_SIM_CHECK_NAMES": "1",
+                            "PAWL_SIM_CACHE": ""}
 
     def sim(self, arguments, command=(), code=0, says="", one_seed=True, **options):
         """Checks the exit code and the output, and returns the output. With `one_seed`, a bare `run` makes one run."""
