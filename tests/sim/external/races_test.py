@@ -115,7 +115,11 @@ class Quick(RaceTest):
         began, ended = (float(re.search(rf"(\S+) {text}", trace)[1]) for text in ("c1 runs:", "-- the faults are over"))
         self.assertEqual({"db"}, {hold[1] for hold in holds})
         self.assertTrue(all(began - 0.1 <= float(hold[0]) <= ended for hold in holds), (began, ended, holds[0], holds[-1]))
-        self.assertLess(sum(int(hold[2]) / (1e3 if hold[3] == "m" else 1e6) for hold in holds), 0.4 * 1.5 + 0.63)
+        held, until = 0, 0
+        for at, _, length, unit in holds:
+            end = max(until, float(at) + int(length) / (1e3 if unit == "m" else 1e6))
+            held, until = held + end - max(until, float(at)), end
+        self.assertLess(held, 0.4 * 1.5 + 0.5)
 
     def test_a_core_file_has_the_true_code(self):
         program = built("one-segment", flags="-O2 -Wl,-z,noseparate-code")
