@@ -36,7 +36,7 @@ void halve_times(Trials& trials, const char* label, Smallest& smallest) {
     if (need == plan.end()) return;
     plan.erase(need);
     auto run = record_candidate(trials, trial_of(std::move(shorter)), smallest);
-    if (!run || run->result.events >= smallest.result.events) return;
+    if (!run || run->result.events > smallest.result.events) return;
     smallest = *std::move(run);
   }
 }

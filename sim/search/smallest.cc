@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/oracle/builtin.h"
+#include "sim/search/shorten.h"
 
 namespace pawl::sim {
 
@@ -12,6 +13,8 @@ std::uint64_t events_allowed(const Smallest& smallest) {
   constexpr std::uint64_t kSome = 2'000;
   // Such trials never end early: the checker runs last.
   constexpr std::uint64_t kSomeIfCut = 500;
+  // Without a read that shows the failure, the final reads may show it, but much later.
+  if (lists_needs(smallest.choices)) return smallest.result.events;
   return std::min(smallest.result.events * 2 + (smallest.is_cut ? kSomeIfCut : kSome), smallest.events_max);
 }
 
