@@ -14,8 +14,7 @@ namespace {
 
 /// Each half gets so many seeds before the failure is taken to need places of both.
 constexpr int kSeedsPerHalf = 3;
-/// So many holds are left to be removed one by one.
-constexpr std::size_t kFewHolds = 6;
+constexpr std::size_t kLastPlaces = 8;
 constexpr std::size_t kRemovedHoldsMax = 200;
 
 using PlaceNames = std::vector<std::string>;
@@ -86,14 +85,14 @@ bool take_first_failing(Trials& trials, const std::vector<Trial>& tries, Smalles
 }
 
 void halve_places(Trials& trials, std::uint64_t& next_seed, Smallest& smallest) {
-  while (!trials.is_over() && places_of_holds(smallest).size() > kFewHolds) {
+  while (!trials.is_over()) {
     const PlaceNames places = distinct(places_of_holds(smallest));
-    if (places.size() == 1) return;
+    if (places.size() <= 1) return;
     const std::span<const std::string> all = places;
     const auto late = all.first(all.size() / 2);
     const auto early = all.subspan(all.size() / 2);
     // The hold that matters is usually one of the last before the violation.
-    const auto last = all.first(std::max<std::size_t>(1, std::min(late.size() / 2, 2 * kFewHolds)));
+    const auto last = all.first(std::max<std::size_t>(1, std::min(late.size() / 2, kLastPlaces)));
     std::vector<Trial> tries{same_run_at(last, smallest), new_run_at(last, smallest, ++next_seed),
                              same_run_at(late, smallest), same_run_at(early, smallest)};
     for (int i = 0; i < kSeedsPerHalf; ++i)
