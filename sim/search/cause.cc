@@ -38,7 +38,7 @@ class CauseSearch {
     look_around(last);
     narrow_down();
     cause_.lines = trace_between(cause_.before_jump.event, cause_.after_jump.event);
-    cause_.was_cut_short = cause_.after_jump.event - cause_.before_jump.event > 1;
+    cause_.was_cut_short = !is_certain() && cause_.after_jump.event - cause_.before_jump.event > 1;
     cause_.runs = trials_.run_count();
     return std::move(cause_);
   }
@@ -68,6 +68,13 @@ class CauseSearch {
     add({last, time_of(last), branch_count_, branch_count_});
   }
 
+  /// Every branch has failed, so there is no rise to look for.
+  bool is_certain() const {
+    return cause_.points.size() > 1 && std::ranges::all_of(cause_.points, [](const CausePoint& point) {
+             return point.failures == point.branches;
+           });
+  }
+
   /// Halves the piece of the run in which the share rises most, until it is one step.
   void narrow_down() {
     if (cause_.points.size() < 2) {
@@ -79,7 +86,7 @@ class CauseSearch {
     while (true) {
       const std::uint64_t from = cause_.points[place].event;
       const std::uint64_t to = cause_.points[place + 1].event;
-      if (to - from <= 1 || trials_.is_over()) break;
+      if (to - from <= 1 || trials_.is_over() || is_certain()) break;
       const std::size_t known = cause_.points.size();
       add(judge(from + (to - from) / 2));
       if (cause_.points.size() == known) break;

@@ -51,8 +51,14 @@ std::string chart(const Cause& cause) {
       "    event        time\n",
       cause.violation.oracle, cause.violation.step);
   for (const CausePoint& point : cause.points) text += line_of(cause, point);
-  if (!cause.has_jump())
-    return text + "No step stands out: the failure was about as likely from the beginning.\n";
+  if (!cause.has_jump()) {
+    text += "No step stands out: the failure was about as likely from the beginning.\n";
+    if (cause.points.size() > 1 && cause.points.front().event == 0 && cause.points.front().share() > 0.5)
+      text +=
+          "Most seeds fail in this way, so it takes no luck. `minimize` shows the few things that it "
+          "needs.\n";
+    return text;
+  }
   const std::uint64_t steps = cause.after_jump.event - cause.before_jump.event;
   text += fmt::format(
       "It jumps from {:.0f} % to {:.0f} % {}, at {}:\n", cause.before_jump.share() * 100,

@@ -115,7 +115,7 @@ def crowd():
         "signal": lambda index: signal.sigwait([signal.SIGUSR1]),
     }
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
-    threads = [threading.Thread(target=lambda name=name, index=index: (waits[name](index), ended.append(name)), name=name)
+    threads = [threading.Thread(target=lambda name=name, index=index: (waits[name](index), ended.append(name)))
                for name in waits for index in range(10)]
     for thread in threads:
         thread.start()
