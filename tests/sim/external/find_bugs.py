@@ -1,7 +1,8 @@
-"""Measures the CPU seconds until a known bug is found, by plain seeds or by a fault at each site.
+"""Measures the CPU seconds until a known bug is found.
 
-Plain seeds are those of `--nemesis all`. To leave out its faults at sites, give a pawl-sim that has none.
-`sites` runs one seed with the defaults of --each-site, and further ones with all faults at random visits.
+`plain` runs seeds with the default faults. `storms` leaves out the calm runs, the long outages, the synced starts, the
+pacing and the holds. `sites` runs one seed with the defaults of --each-site, and further ones with all faults at random
+visits.
 """
 
 import argparse
@@ -20,6 +21,7 @@ import time
 sys.dont_write_bytecode = True
 
 from classic_bugs_test import write_scenario  # noqa: E402
+from cluster_bugs import CLUSTER_BUGS, write_cluster_bug  # noqa: E402
 from harness import EXAMPLES  # noqa: E402
 
 # The release, the scenario in known-bugs, another workload for it, and what the verdict says. etcd 3.4 has the bug of
@@ -41,6 +43,10 @@ PLANTED_BUGS = {
     "dies-of-a-reset": "frames.pl",
     "reads-from-head": "chain.py", "applies-late-duplicates": "chain.py", "gives-up-and-acknowledges": "chain.py",
 }
+BUGS = [*SERVER_BUGS, *PLANTED_BUGS, *CLUSTER_BUGS]
+# Tune the defaults only on the first half. The other shows whether a gain is general.
+HALVES = {"tuned": BUGS[::2], "held out": BUGS[1::2]}
+ONLY_STORMS = "holds { runs_percent: 0 } mix { calm_percent: 0 outage_percent: 0 synced_percent: 0 paced_percent: 0"
 FIRST_SEED = 101
 SEEDS_PER_TRIAL = 1000
 
@@ -59,14 +65,14 @@ def cpu_of_tree(pid):
     return ticks / os.sysconf("SC_CLK_TCK") + sum(cpu_of_tree(child) for child in children.split())
 
 
-def prepare(bug, directory, servers):
+def prepare(pawl_sim, bug, directory, servers):
     """Returns the scenario, the environment and the verdict that counts."""
     if bug in PLANTED_BUGS:
         write_scenario(directory, PLANTED_BUGS[bug], bug)
         return directory / "s.textproto", {"PATH": "/usr/bin:/bin"}, ""
+    if bug in CLUSTER_BUGS:
+        return *write_cluster_bug(pawl_sim, CLUSTER_BUGS[bug], directory, servers), CLUSTER_BUGS[bug].verdict
     release, name, workload, verdict = SERVER_BUGS[bug]
-    if not (servers / release / "bin").is_dir():
-        sys.exit(f"{servers / release}/bin is missing; install that release there")
     shutil.copytree(EXAMPLES / "servers", directory, dirs_exist_ok=True)
     scenario = directory / f"known-bugs/{name}.textproto"
     # The lengths, disks and faults of these files were chosen for their bugs.
@@ -96,18 +102,29 @@ def search(command, environment, verdict, seconds):
     return spent if is_found and spent <= seconds else None, "passes no site" not in text
 
 
+def keep_only_storms(scenario):
+    text = scenario.read_text()
+    spared = re.search(r'spare: "\w+"', text)
+    scenario.write_text(re.sub(r"(?m)^mix .*\n", "", text) + f"\n{ONLY_STORMS} {spared[0] if spared else ''} }}\n")
+
+
 def trial(arguments, bug, first_seed):
+    pawl_sim = arguments.pawl_sim.resolve()
     with tempfile.TemporaryDirectory() as directory:
-        scenario, environment, verdict = prepare(bug, pathlib.Path(directory), arguments.servers.resolve())
+        scenario, environment, verdict = prepare(pawl_sim, bug, pathlib.Path(directory), arguments.servers.resolve())
+        if arguments.way == "storms":
+            keep_only_storms(scenario)
+        command = [pawl_sim, "run", scenario, "--no-evidence", "--oracles-off", "deterministic", "--jobs", "1"]
+        if arguments.way != "sites":
+            flags = f"--nemesis all --seed {first_seed} --runs {SEEDS_PER_TRIAL}"
+            return search([*command, *flags.split()], environment, verdict, arguments.seconds)[0]
         begin = cpu_of_children()
         for seed in itertools.count(first_seed):
-            flags = "--nemesis all" if arguments.way == "plain" else "--nemesis none --each-site"
-            if arguments.way == "sites" and seed > first_seed:
+            flags = f"--seed {seed} --nemesis none --each-site"
+            if seed > first_seed:
                 flags += " --site-faults all --site-visits random"
             before = cpu_of_children() - begin
-            spent, can_go_on = search(
-                [arguments.pawl_sim.resolve(), "run", scenario, "--seed", str(seed), "--no-evidence", "--oracles-off",
-                 "deterministic", *flags.split()], environment, verdict, arguments.seconds - before)
+            spent, can_go_on = search([*command, *flags.split()], environment, verdict, arguments.seconds - before)
             if spent is not None:
                 return before + spent
             if not can_go_on or cpu_of_children() - begin >= arguments.seconds:
@@ -117,19 +134,27 @@ def trial(arguments, bug, first_seed):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("pawl_sim", type=pathlib.Path)
-    parser.add_argument("way", choices=("plain", "sites"))
+    parser.add_argument("way", choices=("plain", "storms", "sites"))
     parser.add_argument("servers", type=pathlib.Path, help="holds a prefix for each release, such as etcd-3.4.7")
-    parser.add_argument("--seconds", type=float, default=60, help="CPU seconds of a trial (default 60)")
+    parser.add_argument("--seconds", type=float, default=300, help="CPU seconds of a trial (default 300)")
     parser.add_argument("--trials", type=int, default=3)
-    parser.add_argument("--bugs", nargs="+", choices=[*SERVER_BUGS, *PLANTED_BUGS], metavar="BUG",
-                        default=[*SERVER_BUGS, *PLANTED_BUGS])
+    parser.add_argument("--bugs", nargs="+", choices=BUGS, metavar="BUG", default=BUGS)
     arguments = parser.parse_args()
-    costs = []
+    releases = [SERVER_BUGS[bug][0] if bug in SERVER_BUGS else CLUSTER_BUGS[bug].release
+                for bug in arguments.bugs if bug not in PLANTED_BUGS]
+    for release in filter(None, releases):
+        if not (arguments.servers / release / "bin").is_dir():
+            sys.exit(f"{arguments.servers / release}/bin is missing; install that release there")
+    results = {}
     for bug in arguments.bugs:
-        trials = [trial(arguments, bug, FIRST_SEED + n * SEEDS_PER_TRIAL) for n in range(arguments.trials)]
-        print(bug, *("missed" if spent is None else f"{spent:.1f}" for spent in trials), flush=True)
-        costs += [2 * arguments.seconds if spent is None else max(spent, 0.1) for spent in trials]
-    print(f"geometric mean, with a miss as {2 * arguments.seconds:g}: {statistics.geometric_mean(costs):.1f}")
+        results[bug] = [trial(arguments, bug, FIRST_SEED + n * SEEDS_PER_TRIAL) for n in range(arguments.trials)]
+        print(bug, *("missed" if spent is None else f"{spent:.1f}" for spent in results[bug]), flush=True)
+    for name, bugs in {"all": BUGS, **HALVES}.items():
+        trials = [spent for bug in bugs for spent in results.get(bug, [])]
+        costs = [2 * arguments.seconds if spent is None else max(spent, 0.1) for spent in trials]
+        if costs:
+            print(f"{name}: {len(trials) - trials.count(None)} of {len(trials)} trials found their bug; geometric mean,"
+                  f" with a miss as {2 * arguments.seconds:g}: {statistics.geometric_mean(costs):.1f}")
 
 
 if __name__ == "__main__":
