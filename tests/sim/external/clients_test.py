@@ -319,7 +319,8 @@ class Verdicts(ClientsTest):
 
     def test_mongodb_loses_a_write_without_a_majority(self):
         self.sim("init mongodb")
-        text = re.sub(r"(?m)^(span|fault) .*\n", "", (self.directory / "mongodb.textproto").read_text())
+        self.edit("mongodb.textproto", "runs_percent: 50", "runs_percent: 0")
+        text = re.sub(r"(?m)^(span|fault|mix) .*\n", "", (self.directory / "mongodb.textproto").read_text())
         (self.directory / "mongodb.textproto").write_text(text + """span { warmup_ms: 1000 faults_ms: 15000 }
             fault { kind: PARTITION hosts: ["n1", "c1"]
                     every_ms { min: 500 max: 600 } lasts_ms { min: 15000 max: 15000 } }""")

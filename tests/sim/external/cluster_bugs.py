@@ -15,16 +15,19 @@ class ClusterBug(typing.NamedTuple):
     # The directory of a server from conda-forge. If there is no `repair`, Debian's version is the repaired one.
     release: str = ""
 
+    @property
+    def has_twin(self):
+        return bool(self.repair or self.release)
+
 
 LOST = "is lost"
 CLUSTER_BUGS = {
     "postgresql-g2-item": ClusterBug("--client postgres -- postgres -D db", "G2-item", release="postgresql-12.2"),
     "postgresql-long-fork": ClusterBug("postgresql-replica", "G-nonadjacent", repair=(' replicas: "standby"', "")),
     "patroni-failover": ClusterBug("patroni", LOST, repair=("synchronous_mode: false", "synchronous_mode: true")),
-    # No setting makes a failover of Redis safe, so these twins have none.
+    # No setting makes a failover of Redis safe, so this twin has none.
     "sentinel-failover": ClusterBug("redis-sentinel", LOST, repair=("n1 6379 2", "n1 6379 4")),
-    "redis-cluster-failover": ClusterBug("redis-cluster", LOST,
-                                         repair=("--cluster-enabled yes", r"\g<0> --cluster-replica-no-failover yes")),
+    "redis-cluster-failover": ClusterBug("redis-cluster", LOST),
     "galera-power-cut": ClusterBug("galera", LOST, repair=("trx_commit = 0", "trx_commit = 1")),
     "mongodb-rollback": ClusterBug("mongodb", LOST, cause=("concern majority", "concern 1 --journal"),
                                    repair=("concern 1 --journal", "concern majority"), release="mongodb"),

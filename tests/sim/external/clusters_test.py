@@ -102,6 +102,27 @@ class Kinds(ClusterTest):
                           hosts=1, driver="count: 1 interval_ms: 200")
             self.assertEqual(is_warned, "was unavailable" in self.summary(says=r"under [2-9] faults"))
 
+    def test_a_paced_storm_gets_back_the_time_of_long_outages(self):
+        for wait_ms, faults, is_warned in (0, 1, True), (5000, 2, True), (45000, "[2-4]", False):
+            with self.subTest(wait_ms):
+                self.scenario(fault("PAUSE", 100, 6000), f"mix {{ paced_percent: 100 pace_wait_ms: {wait_ms} }}",
+                              "span { faults_ms: 6000 }", hosts=1, driver="count: 1 interval_ms: 200")
+                summary = self.summary("--holds 0", says=rf"under {faults} fault")
+                self.assertEqual(is_warned, "was unavailable" in summary)
+
+    def test_any_few_seeds_have_every_kind(self):
+        self.scenario("mix { calm_percent: 20 outage_percent: 20 outage_ms { min: 1 max: 1 } } span { faults_ms: 100 }",
+                      hosts=1, driver="count: 1 interval_ms: 1000")
+        for seed in 1, 1000, 77777:
+            self.summary(f"--seed {seed} --runs 8", says=r"\([12] calm, [12] with a long outage, [4-6] with a storm\)")
+
+    def test_threads_stall_in_calm_runs_unless_the_knob_says_otherwise(self):
+        for knob, stalls in ("", True), ('knob { name: "thread_stall_permille" min: 0 max: 0 }', False):
+            self.scenario("mix { calm_percent: 100 } span { warmup_ms: 0 faults_ms: 300 }", knob, hosts=1,
+                          first="sleep 999 &")
+            traces = "".join(self.trace(f"--seed {seed}") for seed in (1, 2, 3))
+            self.assertEqual(stalls, "a thread stalls" in traces)
+
     def test_a_synced_start_keeps_the_files_of_the_first_start(self):
         for percent, code in (0, 1), (100, 0):
             self.scenario("fault { kind: CRASH aim: NOW every_ms { min: 200 max: 300 } lasts_ms { min: 1 max: 1 } }",

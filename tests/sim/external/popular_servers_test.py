@@ -5,14 +5,18 @@
 
 import os
 import re
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 
-from harness import EXAMPLES, HERE, SimTest, main  # noqa: E402
+from cluster_bugs import CLUSTER_BUGS, write_cluster_bug  # noqa: E402
+from harness import EXAMPLES, HERE, SIM, SimTest, main  # noqa: E402
 
 PAGE = HERE.parents[2] / "docs/simulator/popular-servers.md"
 NAMES = re.findall(r"(?m)^\| `([\w-]+)` \|", PAGE.read_text())
+SERVERS = HERE.parents[2] / "build/servers"
+FINDING_BUGS = {bug.init for bug in CLUSTER_BUGS.values() if not bug.cause}
 
 
 class Popular(SimTest):
@@ -24,14 +28,36 @@ class Popular(SimTest):
         self.assertEqual(sorted(path.stem for path in EXAMPLES.glob("servers/popular/*.textproto")), sorted(NAMES))
 
     def test_they_pass_and_repeat(self):
-        for name in NAMES:
+        for name in sorted(set(NAMES) - FINDING_BUGS):
             with self.subTest(name):
                 text = (EXAMPLES / f"servers/popular/{name}.textproto").read_text()
                 runs = 10 if "workload:" in text else 3
                 output = self.sim(f"run {EXAMPLES}/servers/popular/{name}.textproto --runs {runs} --rerun-every {runs}"
                                   f" --jobs {os.cpu_count()} --step-timeout 300", says=" 0 violations, 0 unknown")
+                self.assertNotIn("was unavailable", output)
                 seconds = float(re.search(r"\(([\d.]+) s of processor", output)[1])
                 print(f"servers: {name} takes {seconds / runs:.0f} CPU seconds a seed", flush=True)
+
+    def run_cluster_bug(self, name, is_repaired, flags):
+        directory = self.directory / f"{name}-{is_repaired}"
+        directory.mkdir()
+        scenario, environment = write_cluster_bug(SIM, CLUSTER_BUGS[name], directory, SERVERS, is_repaired)
+        command = [SIM, "run", scenario, "--no-evidence", "--step-timeout", "300", *flags.split()]
+        return subprocess.Popen(command, env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def test_the_defaults_find_the_bugs_of_clusters(self):
+        for name, bug in CLUSTER_BUGS.items():
+            with self.subTest(name), self.run_cluster_bug(name, False, "--runs 200") as run:
+                is_found = any(re.match(f"VIOLATION .*{bug.verdict}", line) for line in run.stdout)
+                run.terminate()
+                self.assertTrue(is_found)
+
+    def test_their_twins_pass(self):
+        for name in (name for name, bug in CLUSTER_BUGS.items() if bug.has_twin):
+            with self.subTest(name), self.run_cluster_bug(name, True, "") as run:
+                output = run.communicate()[0]
+                self.assertEqual(0, run.returncode, output)
+                self.assertNotIn("was unavailable", output)
 
     def test_every_consul_server_rejoins_after_it_loses_its_list_of_peers(self):
         text = (EXAMPLES / "servers/popular/consul.textproto").read_text()
