@@ -301,8 +301,9 @@ bool Nemesis::isolate_leader(Actor& actor) {
   if (leader == kNoHost) return false;
   actor.host = leader;
   // Aimed at a message it cuts both ways, which lets the others go on without the node. ONE_WAY does the
-  // rest.
-  const std::uint64_t way = actor.trapped.message_type.empty() ? actor.choices->choose("fault.way", 3) : 0;
+  // rest. Real servers mostly get both ways too, because they may still replicate through a cut of one.
+  const std::uint64_t ways = actor.plan->guide != nullptr ? 8 : 3;
+  const std::uint64_t way = actor.trapped.message_type.empty() ? actor.choices->choose("fault.way", ways) : 0;
   for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n) {
     if (HostId{n} == leader) continue;
     if (way != 1) cut(actor, HostId{n}, leader, Cut::Isolation);
