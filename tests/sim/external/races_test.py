@@ -40,7 +40,8 @@ class RaceTest(SimTest):
         return re.search(r"VIOLATION seed (\d+)", output)[1]
 
     def holds_in(self, arguments):
-        return re.findall(r"(?m)^ *(\S+) (\S+) HOLD thread \d+ for \d+ [mu]s in (.*) at (\S+)$", self.sim(f"replay {arguments}"))
+        """The function of each hold."""
+        return re.findall(r"(?m) HOLD thread \d+ for \d+ [mu]s in (.*) at \S+$", self.sim(f"replay {arguments}"))
 
 
 class Quick(RaceTest):
@@ -88,8 +89,9 @@ class Quick(RaceTest):
         for name, flags in ("stripped", "-O2 -s"), ("static", "-O2 -static"):
             with self.subTest(name):
                 self.failing_seed(f"{self.scenario('lost_update', built(name, flags=flags))} --runs 80", "SIGABRT")
-        self.fails("-w unique-ids --node-count 1 --concurrency 4 --rate 200 --time-limit 1 --runs 40",
-                   [str(built("ids", HERE / "races/ids.c"))], "issued twice")
+        self.fails("-w unique-ids --node-count 1 --concurrency 4 --rate 200 --time-limit 1 --runs 40 --minimize",
+                   [str(built("ids", HERE / "races/ids.c"))],
+                   r"issued twice.* in answer \(ids.c:\d+\), while thread \d+ served ")
 
     def test_the_share_of_seeds_and_the_aim(self):
         scenario = self.scenario("handled_trap")
@@ -97,8 +99,8 @@ class Quick(RaceTest):
         for flags in "--holds 0", "--nemesis none", "--at-site none":
             self.assertEqual([], self.holds_in(f"{scenario} --seed 2 {flags}"))
         for pattern, function in ("add_w*lock", "add_with_lock"), ("nothing,count_trap", "count_trap"):
-            holds = [hold for seed in (1, 2, 3) for hold in self.holds_in(f"{scenario} --seed {seed} --hold-in {pattern}")]
-            self.assertEqual({function}, {hold[2] for hold in holds})
+            holds = [self.holds_in(f"{scenario} --seed {seed} --hold-in {pattern}") for seed in (1, 2, 3)]
+            self.assertEqual({function}, set().union(*holds))
         self.sim(f"run {scenario} --hold-in nothing", says="no function that matches nothing")
         self.sim(f"run {scenario} --holds 101", code=64, says="--holds")
         self.sim(f"run {self.scenario('crash', more='holds { runs_percent: 101 }')}", code=65, says="outside 0 to 100")
@@ -114,7 +116,7 @@ class Quick(RaceTest):
         holds = re.findall(r"(?m)^ *(\S+) (\S+) HOLD thread \d+ for (\d+) ([mu])s", trace)
         began, ended = (float(re.search(rf"(\S+) {text}", trace)[1]) for text in ("c1 runs:", "-- the faults are over"))
         self.assertEqual({"db"}, {hold[1] for hold in holds})
-        self.assertTrue(all(began - 0.1 <= float(hold[0]) <= ended for hold in holds), (began, ended, holds[0], holds[-1]))
+        self.assertTrue(all(began - 0.1 <= float(hold[0]) <= ended for hold in holds))
         held, until = 0, 0
         for at, _, length, unit in holds:
             end = max(until, float(at) + int(length) / (1e3 if unit == "m" else 1e6))
@@ -151,7 +153,8 @@ class Slow(RaceTest):
             "import threading\ndone, rounds = [], 0\nthreading.Timer(0.02, done.append, [1]).start()\n"
             "while not done:\n    rounds += 1\nprint(rounds)\n")
         (self.directory / "s.textproto").write_text(
-            f'title: "t"\naction {{ command: "{sys.executable} -S wait.py" files: "wait.py" }}\ncheck {{ command: "true" }}\n')
+            f'title: "t"\naction {{ command: "{sys.executable} -S wait.py" files: "wait.py" }}\n'
+            'check { command: "true" }\n')
         self.sim("run s.textproto --runs 2 --rerun-every 1 --step-timeout 2", says=" 0 violations, 0 unknown")
 
     def test_the_tutorial(self):
