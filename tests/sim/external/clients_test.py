@@ -159,7 +159,7 @@ class Quick(ClientsTest):
                       says="not linearizable")
 
     def test_the_http_client_takes_values_out_of_json(self):
-        for path, code, says in ("rows.0?.value", 0, PASSES), ("rows.0.valeu", 65, "at fault.* no valeu in"):
+        for path, code, says in ("rows.0?.value", 0, PASSES), ("rows.0?.valeu", 65, "at fault.* no valeu in"):
             client = driver("register", "http", "count: 1")
             client = client.replace("/read/{key}'", f"/rows/{{key}}' --read-json {path}")
             self.scenario(small_store("http"), client, BRIEF, code=code, says=says)

@@ -28,7 +28,7 @@ CLUSTER_BUGS = {
     # No setting makes a failover of Redis safe, so this twin has none.
     "sentinel-failover": ClusterBug("redis-sentinel", LOST, repair=("n1 6379 2", "n1 6379 4")),
     "redis-cluster-failover": ClusterBug("redis-cluster", LOST),
-    "galera-power-cut": ClusterBug("galera", LOST, repair=("trx_commit = 0", "trx_commit = 1")),
+    "galera-power-cut": ClusterBug("galera", LOST),
     "mongodb-rollback": ClusterBug("mongodb", LOST, cause=("concern majority", "concern 1 --journal"),
                                    repair=("concern 1 --journal", "concern majority"), release="mongodb"),
     "nats-power-cut": ClusterBug("nats", "valid-history"),
