@@ -131,12 +131,20 @@ RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std:
       oracles.switch_off(settings.oracles_off);
       if (!oracles.is_enabled(kDeterminismRule.name)) return runner(settings);
       LoggedRun first = run_logged(runner, settings);
-      const bool is_done = first.result.violation ? repeats_later && repeats_later(first.result, first.events)
-                                                  : !is_sampled(settings.seed);
-      if (first.result.was_interrupted || is_done) return std::move(first.result);
+      RunResult& result = first.result;
+      if (result.was_interrupted || (!result.violation && !is_sampled(settings.seed)))
+        return std::move(result);
+      const auto is_put_off = [&] {
+        return result.violation && repeats_later && repeats_later(result, first.events);
+      };
+      // Only a system inside the worker can leave static variables to its next run there.
+      const bool is_external = result.figure(kSystemCallsFigure) > 0;
+      if (is_external && is_put_off()) return std::move(result);
       if (auto difference = first_difference(first, run_logged(runner, without_outputs(settings))))
-        blame_determinism(first.result, *std::move(difference), runner, settings);
-      return std::move(first.result);
+        blame_determinism(result, *std::move(difference), runner, settings);
+      else if (!is_external)
+        is_put_off();
+      return std::move(result);
     };
   };
 }

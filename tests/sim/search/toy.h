@@ -33,6 +33,8 @@ inline RunnerSource toy(std::uint64_t events, std::function<ToyRule()> make_rule
         if (settings.branch && settings.branch->at == result.events) book.branch(settings.branch->seed);
         ++result.events;
         result.simulated = milliseconds(static_cast<std::int64_t>(result.events));
+        if (settings.progress)
+          settings.progress({.at = SimTime{} + result.simulated, .stage = RunProgress::Stage::Event});
         if (settings.trace) settings.trace("event " + std::to_string(result.events));
         const std::string oracle = rule({result.events, book.stream("knobs"), book.stream("link.a")});
         if (oracle.empty()) continue;
