@@ -27,6 +27,7 @@ pawl_library(pawl_sim
   search/cause.cc search/cause_text.cc search/failure.cc search/hold_places.cc search/hush.cc search/minimize.cc search/reduce.cc
   search/shorten.cc search/smallest.cc search/trials.cc
   workload/history.cc workload/operation.cc
+  oracle/property_counts.cc run/campaign_page.cc run/junit.cc
   base/event_queue.cc world/fault_text.cc world/links.cc world/message_census.cc world/nemesis.cc world/nemesis_absences.cc
   world/traps.cc
   LIBS pawl_search pawl_base pawl_marks pawl_checker pawl_checker_page Boost::context fmt::fmt Threads::Threads)

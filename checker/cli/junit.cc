@@ -11,29 +11,12 @@
 
 #include "checker/cli/complain.h"
 #include "checker/history/controls.h"
+#include "checker/history/markup.h"
 
 namespace pawl::checker {
 namespace {
 
-void append_xml(std::string& out, std::string_view utf8) {
-  for (const char c : utf8) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      default: out += c;
-    }
-    // XML forbids U+FFFE and U+FFFF; they become U+FFFD.
-    if (out.ends_with("\xef\xbf\xbe") || out.ends_with("\xef\xbf\xbf")) out.back() = '\xbd';
-  }
-}
-
-std::string xml_escaped(std::string_view text) {
-  std::string out;
-  append_xml(out, escape_controls_in_lines(text));
-  return out;
-}
+std::string xml_escaped(std::string_view text) { return markup_escaped(escape_controls_in_lines(text)); }
 
 std::string junit_body(JunitOutcome outcome, std::string_view report) {
   std::string_view tag;

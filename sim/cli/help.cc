@@ -22,8 +22,8 @@ struct OptionSubject {
 constexpr auto kOptionSubjects = std::to_array<OptionSubject>({
     {"Options", ""},
     {"Results",
-     "--out --no-evidence --report --json --junit --marks --marks-out --save --save-choices --save-sparse "
-     "--history --story --log-stderr --log-net-send --log-net-recv"},
+     "--out --no-evidence --report --json --junit --html --marks --marks-out --save --save-choices "
+     "--save-sparse --history --story --log-stderr --log-net-send --log-net-recv"},
     {"Worker processes", "--jobs --step-timeout --in-process"},
     {"Faults at sites", "--each-site --site-faults --site-visits --site-depth --site-filter --at-site"},
     {"Real servers and external nodes", "--cpus --file-system --keep --stall-permille"},

@@ -10,8 +10,8 @@
 
 #include "sim/base/strings.h"
 #include "sim/cli/complain.h"
-#include "sim/cli/files.h"
 #include "sim/cli/read_results.h"
+#include "sim/cli/result_files.h"
 #include "sim/cli/totals.h"
 #include "sim/cli/verbs.h"
 
@@ -20,8 +20,7 @@ namespace {
 
 struct MergeRequest {
   std::vector<std::string> paths;
-  std::string json_out;
-  std::string junit_out;
+  ResultFiles files;
 };
 
 /// One file's share of a campaign.
@@ -130,7 +129,8 @@ CampaignReport merged_report(const std::vector<CampaignPart>& parts) {
         merged.command_warnings.push_back(warning);
     merged.bad_runs.insert(merged.bad_runs.end(), report.bad_runs.begin(), report.bad_runs.end());
   }
-  std::ranges::sort(merged.bad_runs, {}, [](const BadRun& run) { return std::tie(run.seed, run.at_site); });
+  std::ranges::sort(merged.bad_runs, {},
+                    [](const BadRun& run) { return std::tie(run.seed, run.at_site, run.oracles_off); });
   std::size_t violations = 0;
   std::size_t others = 0;
   std::erase_if(merged.bad_runs, [&](const BadRun& run) {
@@ -144,9 +144,9 @@ void print_merged(std::FILE* out, const CampaignReport& report) {
   std::map<std::string, std::uint64_t> by_oracle;
   std::uint64_t left = report.sum.violations + report.sum.unknown;
   for (const BadRun& run : report.bad_runs) {
-    if (!run.violation && run.unknown.empty()) continue;
-    if (left == 0 || ++by_oracle[run.violation ? run.violation->oracle : ""] > kPrintedMax) continue;
-    --left;
+    if (run.is_known || (!run.violation && run.unknown.empty())) continue;
+    if (++by_oracle[run.violation ? run.violation->oracle + run.property : ""] > kPrintedMax) continue;
+    left -= std::min<std::uint64_t>(left, 1);
     RunResult result;
     result.seed = run.seed;
     result.violation = run.violation;
@@ -167,13 +167,11 @@ ExitCode merge_results(const MergeRequest& request) {
     complain(campaigns.error());
     return kDamaged;
   }
-  std::FILE* out = request.json_out == "-" || request.junit_out == "-" ? stderr : stdout;
+  std::FILE* out = request.files.takes_standard_output() ? stderr : stdout;
   std::vector<CampaignReport> reports;
   for (const auto& parts : *campaigns) print_merged(out, reports.emplace_back(merged_report(parts)));
   if (reports.size() > 1) fmt::print(out, "{}", total_text(reports));
-  if (!request.json_out.empty() && !write_file(request.json_out, json_text(reports))) return kCannotWrite;
-  if (!request.junit_out.empty() && !write_file(request.junit_out, junit_text(reports))) return kCannotWrite;
-  return exit_code(reports);
+  return request.files.write(reports) ? exit_code(reports) : kCannotWrite;
 }
 
 }  // namespace
@@ -185,15 +183,8 @@ Verb merge_verb() {
        .about = "files written by run --json, one per shard",
        .place = &request->paths,
        .need = Option::Need::MustBeThere},
-      {.name = "--json",
-       .about = "write the merged results to this file as JSON (- for standard output)",
-       .place = &request->json_out,
-       .is_output = true},
-      {.name = "--junit",
-       .about = "write the merged results to this file as JUnit XML (- for standard output)",
-       .place = &request->junit_out,
-       .is_output = true},
   };
+  for (Option& option : request->files.options()) options.push_back(std::move(option));
   return {"merge", "combine the JSON results of a campaign's shards", std::move(options),
           [request] { return merge_results(*request); }};
 }

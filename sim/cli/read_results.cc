@@ -35,7 +35,10 @@ BadRun read_bad_run(const json& in) {
              .unknown = in.value("unknown", ""),
              .thin = in.value("thin", ""),
              .evidence = in.value("evidence", ""),
-             .at_site = in.value("at_site", "")};
+             .at_site = in.value("at_site", ""),
+             .property = in.value("property", ""),
+             .is_known = in.value("known_failure", false),
+             .oracles_off = in.value("oracles_off", "")};
   if (in.contains("oracle"))
     run.violation = Violation{.oracle = in.at("oracle").get<std::string>(),
                               .detail = in.at("detail").get<std::string>(),

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <charconv>
 #include <chrono>
@@ -18,14 +19,18 @@
 #include "sim/cli/complain.h"
 #include "sim/cli/each_site.h"
 #include "sim/cli/files.h"
+#include "sim/cli/further_failures.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/minimal.h"
 #include "sim/cli/options.h"
+#include "sim/cli/result_files.h"
 #include "sim/cli/run_limit.h"
 #include "sim/cli/saved_failure.h"
 #include "sim/cli/totals.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
+#include "sim/oracle/property_counts.h"
+#include "sim/run/campaign_page.h"
 #include "sim/run/coverage_report.h"
 #include "sim/run/determinism.h"
 #include "sim/run/results.h"
@@ -62,8 +67,7 @@ struct AskedToRun {
   bool shows_marks = false;
   std::string marks_out;
   std::string coverage_out;
-  std::string json_out;
-  std::string junit_out;
+  ResultFiles files;
   std::string shard;
   std::uint64_t rerun_every = 50;
   Isolation isolation;
@@ -110,6 +114,15 @@ CampaignSettings own_seeds(const AskedToRun& asked, const ScenarioFile& scenario
   settings.seed_stride = shard.count;
   settings.run_count = (settings.run_count + shard.count - shard.index) / shard.count;
   return settings;
+}
+
+/// Each kind gets evidence of its own.
+std::string kind_of_failure(const RunResult& result) {
+  return result.violation.value().oracle + ' ' + violated_property(result.floors).name;
+}
+
+std::uint64_t evidence_max(const RunResult& result) {
+  return violated_property(result.floors).is_known ? 1 : kEvidenceMax;
 }
 
 /// The runs of one scenario under way.
@@ -177,7 +190,7 @@ class Campaign {
     const auto is_checked = [this](std::uint64_t seed) {
       return is_sampled(seed) || (asked_.rerun_every != 0 && seed == asked_.campaign.first_seed);
     };
-    return with_determinism_check(source, is_checked, repeats_later());
+    return further_.search(with_determinism_check(source, is_checked, repeats_later()));
   }
 
   /// The failures that may leave evidence are repeated only once, by the run that makes it. The spare runner
@@ -186,7 +199,8 @@ class Campaign {
     return [this](const RunResult& result, const EventLog& events) {
       const std::scoped_lock lock(mutex_);
       // Jobs do not end in the order of their seeds.
-      if (put_off_[result.violation->oracle]++ >= kEvidenceMax + asked_.campaign.job_count - 1) return false;
+      if (put_off_[kind_of_failure(result)]++ >= evidence_max(result) + asked_.campaign.job_count - 1)
+        return false;
       unrepeated_[result.seed] = events;
       return true;
     };
@@ -265,11 +279,10 @@ class Campaign {
     bar_.emplace(Extent{settings.run_count, std::nullopt});
     std::uint64_t done = 0;
     const auto is_checked = [this](std::uint64_t number) { return is_sampled(number); };
-    run_campaign(with_determinism_check(numbered, is_checked, repeats_later()), settings,
-                 [&](RunResult result) {
-                   const std::uint64_t number = std::exchange(result.seed, place.seed);
-                   const std::string& at_site = round.runs[number - 1];
-                   account(result, number, at_site);
+    run_campaign(further_.search(with_determinism_check(numbered, is_checked, repeats_later())), settings,
+                 [&](const RunResult& result) {
+                   const std::string& at_site = round.runs[result.seed - 1];
+                   account(result, place.seed, at_site);
                    if (!result.violation && result.unknown.empty()) plan.add_new_sites(at_site, result.sites);
                    bar_->show(++done, progress_words(report_.sum));
                  });
@@ -279,12 +292,18 @@ class Campaign {
   /// Of a run whose evidence has been made.
   using Evidence = std::optional<std::expected<void, std::string>>;
 
-  /// `number` is the seed by which the determinism check knows the run.
-  void account(RunResult result, std::uint64_t number, const std::string& at_site) {
-    const Evidence evidence = repeat_if_put_off(result, number, at_site);
-    report_.sum.add(result);
-    if (!is_good(result)) take(result, at_site, evidence);
-    if (!result.violation && !result.was_interrupted && !seed_to_report_) seed_to_report_ = result.seed;
+  /// With faults at sites, the seed in `result` is only the number of the run.
+  void account(const RunResult& result, std::uint64_t seed, const std::string& at_site) {
+    std::vector<SeedAttempt> attempts = further_.take(result, asked_.campaign.oracles_off);
+    for (SeedAttempt& attempt : attempts) attempt.result.seed = seed;
+    Evidence evidence = repeat_if_put_off(attempts.front().result, result.seed, at_site);
+    if (is_nondeterministic(attempts.front().result)) attempts.resize(1);
+    report_.sum.add(result_of_seed(attempts));
+    for (const SeedAttempt& attempt : attempts)
+      if (attempt.result.violation || (!result.violation && !is_good(attempt.result)))
+        take(attempt, at_site, std::exchange(evidence, std::nullopt));
+    if (!attempts.front().result.violation && !result.was_interrupted && !seed_to_report_)
+      seed_to_report_ = seed;
   }
 
   RunSettings settings_of_seed(std::uint64_t seed) const {
@@ -303,7 +322,7 @@ class Campaign {
         {.seed = result.seed, .violation = {}, .unknown = {}, .thin = {}, .evidence = {}, .at_site = at_site},
         report_.invocation);
     const EvidencePlace place = place_of(invocation, result.seed, asked_.evidence);
-    const bool leaves_evidence = !place.is_unwanted && kept_[result.violation->oracle] < kEvidenceMax;
+    const bool leaves_evidence = !place.is_unwanted && kept_[kind_of_failure(result)] < evidence_max(result);
     const RunSettings settings = settings_of_seed(result.seed);
     Evidence evidence;
     repeat_failure(result, events.mapped(), with_site_faults(scenario_, at_site).runs(), settings,
@@ -317,30 +336,38 @@ class Campaign {
   }
 
   /// Keeps a bad run: its failure stays though the campaign goes on.
-  void take(const RunResult& result, const std::string& at_site, const Evidence& evidence) {
+  void take(const SeedAttempt& attempt, const std::string& at_site, const Evidence& evidence) {
+    const RunResult& result = attempt.result;
+    const PropertyTally property = violated_property(result.floors);
     BadRun bad{.seed = result.seed,
                .violation = result.violation,
                .unknown = result.unknown,
                .thin = below(result.floors),
                .evidence = {},
-               .at_site = at_site};
+               .at_site = at_site,
+               .property = property.name,
+               .is_known = property.is_known,
+               .oracles_off = attempt.oracles_off == asked_.campaign.oracles_off ? "" : attempt.oracles_off};
     const Invocation invocation = invocation_of(bad, report_.invocation);
     const ScenarioFile scenario = with_site_faults(scenario_, at_site);
     bar_->clear();
     // A violation of its own kind is told though others filled the terminal.
-    const bool is_kept = result.violation && kept_[result.violation->oracle]++ < kEvidenceMax;
-    if ((result.violation ? violations_ : others_)++ < kToldMax || is_kept)
+    const bool is_kept = result.violation && kept_[kind_of_failure(result)]++ < evidence_max(result);
+    if (bad.is_known && !is_kept) return;
+    if (bad.is_known || (result.violation ? violations_ : others_)++ < kToldMax || is_kept)
       tell_verdict(asked_.out, invocation, result);
     else
       ++untold_;
     const bool is_examined = is_kept && !is_nondeterministic(result);
     if (is_examined) {
       const EvidencePlace place = place_of(invocation, result.seed, asked_.evidence);
+      RunSettings settings = settings_of_seed(result.seed);
+      settings.oracles_off = attempt.oracles_off;
       bad.evidence = evidence ? tell_evidence(asked_.out, *evidence, place)
-                              : leave_evidence(asked_.out, scenario.runs(), settings_of_seed(result.seed),
-                                               invocation, place, {});
+                              : leave_evidence(asked_.out, scenario.runs(), settings, invocation, place, {});
     }
-    if (is_examined && asked_.minimizes && kept_[result.violation->oracle] == 1 && !is_interrupted()) {
+    if (is_examined && asked_.minimizes && !bad.is_known && kept_[kind_of_failure(result)] == 1 &&
+        !is_interrupted()) {
       FailingRun failing;
       failing.invocation = invocation;
       failing.seed = result.seed;
@@ -363,7 +390,8 @@ class Campaign {
   std::uint64_t others_ = 0;
   std::uint64_t untold_ = 0;
   std::optional<std::uint64_t> seed_to_report_;
-  /// By the oracle's name.
+  FurtherFailures further_;
+  /// By kind_of_failure().
   std::map<std::string, std::uint64_t> kept_;
   /// Guards the two below.
   std::mutex mutex_;
@@ -404,8 +432,20 @@ bool write_results(const Subject& subject, const AskedToRun& asked,
   for (const CampaignReport& report : reports) counts.add(report.sum.floors.totals());
   if (!asked.coverage_out.empty() && !write_file(asked.coverage_out, coverage_table(counts.totals())))
     return false;
-  if (!asked.json_out.empty() && !write_file(asked.json_out, json_text(reports))) return false;
-  return asked.junit_out.empty() || write_file(asked.junit_out, junit_text(reports));
+  return asked.files.write(reports);
+}
+
+/// Several properties may have left evidence, so it gets an index.
+bool write_page_of_evidence(const AskedToRun& asked, const std::vector<CampaignReport>& reports) {
+  const auto needs_page = [](const CampaignReport& report) {
+    return std::ranges::any_of(report.bad_runs, [](const BadRun& run) { return !run.evidence.empty(); }) &&
+           std::ranges::any_of(property_tallies(report.sum.floors.totals()), &PropertyTally::is_named);
+  };
+  if (!asked.files.html.empty() || std::ranges::none_of(reports, needs_page)) return true;
+  const std::string path = std::filesystem::path(asked.evidence.folder) / "campaign.html";
+  if (!write_file(path, campaign_page(reports, path))) return false;
+  fmt::print(asked.out, "all properties and their evidence: {}\n", path);
+  return true;
 }
 
 ExitCode run(const Subject& subject, const AskedToRun& asked) {
@@ -427,7 +467,13 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
   end_work_on_signals();
   const Clock::time_point begin = Clock::now();
   std::vector<CampaignReport> reports;
-  MarkSum marks;
+  // The coverage points are pawl's own, which mean nothing to a user's programs.
+  const bool has_marks = std::ranges::any_of(*scenarios, &ScenarioFile::has_marks);
+  if (!has_marks && (asked.shows_marks || !asked.marks_out.empty()))
+    warn(
+        "real programs have no coverage points; the summary lists their properties, and --coverage their "
+        "functions");
+  MarkSum marks = has_marks ? MarkSum() : MarkSum(std::vector<MarkSum::Line>{});
   bool has_written_all = true;
   // A signal that comes before the first scenario finds one all the same, so that there is something to sum
   // up.
@@ -442,8 +488,10 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
     Campaign campaign(requests[i], (*scenarios)[i], time);
     CampaignReport& report = reports.emplace_back(campaign.run());
     has_written_all = campaign.write_report(report.invocation) && has_written_all;
-    marks.add(report.sum.marks);
-    if (!(*scenarios)[i].has_marks) report.sum.marks = MarkSum(std::vector<MarkSum::Line>{});
+    if ((*scenarios)[i].has_marks)
+      marks.add(report.sum.marks);
+    else
+      report.sum.marks = MarkSum(std::vector<MarkSum::Line>{});
     if (report.was_interrupted && requests[i].each_site.is_wanted)
       fmt::print(asked.out, "interrupted before all sites were struck\n");
     else if (report.was_interrupted)
@@ -456,6 +504,7 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
     if (asked.campaign.stops_at_violation && report.sum.violations != 0) break;
   }
   if (scenarios->size() > 1) fmt::print(asked.out, "{}", total_text(reports));
+  has_written_all = write_page_of_evidence(asked, reports) && has_written_all;
   return write_results(subject, asked, reports, marks) && has_written_all ? exit_code(reports) : kCannotWrite;
 }
 
@@ -471,14 +520,6 @@ std::vector<Option> results_options(AskedToRun& asked) {
       {.name = "--minimize",
        .about = "also minimise the first violation of each oracle, for up to a CPU minute per job each",
        .place = &asked.minimizes},
-      {.name = "--json",
-       .about = "write the results to this file as JSON (- for standard output)",
-       .place = &asked.json_out,
-       .is_output = true},
-      {.name = "--junit",
-       .about = "write the results to this file as JUnit XML (- for standard output)",
-       .place = &asked.junit_out,
-       .is_output = true},
       {.name = "--marks",
        .about = "print which coverage points the runs hit and missed",
        .place = &asked.shows_marks},
@@ -543,11 +584,12 @@ Verb run_verb(const Subject& subject, const std::string& program) {
   add_isolation(options, asked->isolation);
   add_evidence(options, asked->evidence);
   options.push_back(report_option(asked->wants_report));
+  for (Option& option : asked->files.options()) options.push_back(std::move(option));
   const std::vector<Option> results = results_options(*asked);
   options.insert(options.end(), results.begin(), results.end());
   return {"run", "run many seeds of one or more scenarios and summarise the results", std::move(options),
           [&subject, asked] {
-            if (asked->json_out == "-" || asked->junit_out == "-") asked->out = stderr;
+            if (asked->files.takes_standard_output()) asked->out = stderr;
             asked->campaign.first_seed = asked->seed.value_or(1);
             asked->campaign.run_count = asked->runs.value_or(asked->seconds ? kCountMax : 1);
             return run(subject, *asked);

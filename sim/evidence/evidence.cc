@@ -17,6 +17,7 @@
 #include "sim/evidence/stacks.h"
 #include "sim/oracle/builtin.h"
 #include "sim/oracle/history_check.h"
+#include "sim/oracle/property_counts.h"
 
 namespace pawl::sim {
 namespace {
@@ -181,8 +182,14 @@ void add_judgement(const Witnessed& seen, Folder& folder, TimelineInput& timelin
 }  // namespace
 
 fs::path evidence_folder(const Invocation& invocation, std::uint64_t seed, const fs::path& parent) {
-  return parent / fmt::format("{}-{}{}", fs::path(invocation.scenario).stem().string(), seed,
-                              invocation.at_site.empty() ? "" : '-' + invocation.at_site);
+  // Each further failure of a seed is found with one more property disabled.
+  std::size_t failure = 1;
+  for (std::size_t at = 0; (at = invocation.oracles_off.find(kPropertyOraclePrefix, at)) != std::string::npos;
+       ++at)
+    ++failure;
+  return parent / fmt::format("{}-{}{}{}", fs::path(invocation.scenario).stem().string(), seed,
+                              invocation.at_site.empty() ? "" : '-' + invocation.at_site,
+                              failure == 1 ? "" : fmt::format("-failure-{}", failure));
 }
 
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/history/markup.h"
 #include "sim/base/strings.h"
 
 namespace pawl::sim {
@@ -29,11 +30,7 @@ constexpr std::array kSeriesColours{"#3b82d6", "#d9822b", "#d64550", "#2a9d63", 
 /// By CallEnd.
 constexpr std::array kOutcomeNames{"succeeded", "failed", "outcome unknown"};
 
-std::string html_text(std::string_view text) {
-  std::string out;
-  for (const char c : printable_text(text)) out += c == '<' ? "&lt;" : c == '&' ? "&amp;" : std::string(1, c);
-  return out;
-}
+std::string html_text(std::string_view text) { return checker::markup_escaped(printable_text(text)); }
 
 double seconds_at(SimTime at) { return static_cast<double>(at.ns) / 1e9; }
 

@@ -59,8 +59,8 @@ add_sources(messages maelstrom node_channel router services setup_messages storm
 add_sources(messages host detector_reports hint)
 pawl_library(pawl_sim_workloads ${messages} LIBS pawl_sim nlohmann_json::nlohmann_json)
 
-file(GLOB embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} clients/shipped/*.py examples/servers/*.*
-     examples/servers/myid examples/servers/popular/*.*)
+file(GLOB embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} clients/shipped/*.py properties/*.py examples/servers/*.*
+     examples/servers/myid examples/servers/popular/*.* examples/servers/applications/*.*)
 set(embedded_source ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc)
 add_custom_command(OUTPUT ${embedded_source} VERBATIM
                    COMMAND ${CMAKE_COMMAND} "-DFILES=${embedded}" -DOUTPUT=${embedded_source} -P base/embed_files.cmake
@@ -82,6 +82,9 @@ add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_
             system traffic workload_run)
 add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
             node_directories scenario server_guess shared_fields test_verb workload_reader)
+add_sources(rest properties evaluation property_schedule)
+add_sources(rest run property_host property_results)
+add_sources(rest cli property_reader)
 pawl_library(pawl_sim_external ${rest}
   LIBS pawl_sim_hosts pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
        pawl_sim_scenario)

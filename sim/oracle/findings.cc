@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/oracle/builtin.h"
+#include "sim/oracle/property_counts.h"
 
 namespace pawl::sim {
 namespace {
@@ -47,7 +48,9 @@ std::string_view oracle::rule_of(std::string_view name, std::span<const OracleRu
 
 std::string_view oracle::first_unknown(std::string_view names, std::span<const OracleRule> own) {
   while (!names.empty()) {
-    if (const std::string_view name = take_name(names); rule_of(name, own).empty()) return name;
+    const std::string_view name = take_name(names);
+    const bool is_of_property = name.starts_with(kPropertyOraclePrefix) && !rule_of("property", own).empty();
+    if (!is_of_property && rule_of(name, own).empty()) return name;
   }
   return {};
 }

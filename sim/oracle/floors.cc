@@ -6,14 +6,13 @@
 
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
-#include "sim/oracle/goals.h"
+#include "sim/oracle/property_counts.h"
 
 namespace pawl::sim {
 namespace {
 
 // The name identifies these counts, also in the result files of shards.
 constexpr std::string_view kSuccessCountPrefix = "successful calls: ";
-constexpr std::string_view kGoalCountPrefix = "assertion reached: ";
 
 }  // namespace
 
@@ -21,15 +20,9 @@ Floor success_count(std::string_view kind, std::uint64_t successes) {
   return {intern(fmt::format("{}{}", kSuccessCountPrefix, single_line(kind))), successes, 0};
 }
 
-Floor goal_count(std::string_view message, std::uint64_t hits) {
-  return {intern(fmt::format("{}{}", kGoalCountPrefix, single_line(message))), hits, 0};
-}
-
 std::string never_succeeded(const std::vector<Floor>& floors) {
-  for (const Floor& floor : floors)
-    if (floor.is == 0 && floor.what.starts_with(kGoalCountPrefix))
-      return fmt::format("the assertion \"{}\" was never reached",
-                         floor.what.substr(kGoalCountPrefix.size()));
+  for (const PropertyTally& property : property_tallies(floors))
+    if (property.is_missed) return fmt::format("the property \"{}\" was never reached", property.name);
   for (const Floor& floor : floors)
     if (floor.is == 0 && floor.what.starts_with(kSuccessCountPrefix))
       return fmt::format("no {} call ever succeeded", floor.what.substr(kSuccessCountPrefix.size()));

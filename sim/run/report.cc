@@ -9,6 +9,7 @@
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/fault_warnings.h"
+#include "sim/oracle/property_counts.h"
 #include "sim/run/coverage_report.h"
 #include "sim/run/site_faults.h"
 
@@ -47,9 +48,10 @@ std::string verdict_text(const Invocation& invocation, const RunResult& result) 
     return fmt::format("LOW       seed {}: too little activity: {}\n{}", result.seed, below(result.floors),
                        command);
   const Violation& violation = *result.violation;
-  return fmt::format("VIOLATION seed {}: {} at step {} ({}.{:03} s): {}\n{}", result.seed, violation.oracle,
-                     violation.step, violation.at.ns / 1'000'000'000, violation.at.ns / 1'000'000 % 1000,
-                     printable_text(violation.detail), command);
+  return fmt::format("{} seed {}: {} at step {} ({}.{:03} s): {}\n{}",
+                     violated_property(result.floors).is_known ? "KNOWN    " : "VIOLATION", result.seed,
+                     violation.oracle, violation.step, violation.at.ns / 1'000'000'000,
+                     violation.at.ns / 1'000'000 % 1000, printable_text(violation.detail), command);
 }
 
 std::string summary_text(const std::string& scenario_path, const CampaignSum& sum, Cost cost) {
@@ -79,6 +81,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
          performance_text(sum.performance) +
          (sites.empty() ? "" : fmt::format("{}: {}\n", scenario_path, sites)) +
          (evidence.empty() ? "" : fmt::format("{}: {}\n", scenario_path, evidence)) +
+         property_table(sum.floors.totals(), sum.runs) +
          coverage_summary(scenario_path, sum.floors.totals()) + warnings +
          (floors.empty() ? "" : fmt::format("UNKNOWN   {}: {}\n", scenario_path, floors));
 }

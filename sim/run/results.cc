@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/fault_warnings.h"
+#include "sim/oracle/property_counts.h"
 
 namespace pawl::sim {
 namespace {
@@ -26,13 +28,6 @@ std::string json_list(const std::vector<std::string>& texts) {
   return '[' + out + ']';
 }
 
-std::vector<std::string> warnings_of(const CampaignReport& report) {
-  std::vector<std::string> warnings = report.command_warnings;
-  for (std::string& warning : campaign_warnings(report.sum.floors.totals()))
-    warnings.push_back(std::move(warning));
-  return warnings;
-}
-
 double seconds_of(std::chrono::nanoseconds time) { return static_cast<double>(time.count()) / 1e9; }
 
 std::string json_of(const BadRun& run, const Invocation& invocation) {
@@ -46,6 +41,9 @@ std::string json_of(const BadRun& run, const Invocation& invocation) {
   if (!run.thin.empty()) text += ", \"thin\": " + json_text(run.thin);
   if (!run.evidence.empty()) text += ", \"evidence\": " + json_text(run.evidence);
   if (!run.at_site.empty()) text += ", \"at_site\": " + json_text(run.at_site);
+  if (!run.property.empty()) text += ", \"property\": " + json_text(run.property);
+  if (run.is_known) text += ", \"known_failure\": true";
+  if (!run.oracles_off.empty()) text += ", \"oracles_off\": " + json_text(run.oracles_off);
   return text + fmt::format(", \"replay\": {}}}",
                             json_text(replay_command(invocation_of(run, invocation), run.seed)));
 }
@@ -85,6 +83,17 @@ std::string performance_field(const Performance& performance) {
       performance.operations, performance.answers,
       static_cast<double>(performance.message_count()) / static_cast<double>(performance.operations),
       fmt::join(messages, ", "), fmt::join(latencies, ", "), json_of(performance.stable_latency), '\n');
+}
+
+/// A line with its comma; empty if the runs have no properties.
+std::string properties_field(const CampaignSum& sum) {
+  std::vector<std::string> properties;
+  for (const PropertyTally& each : property_tallies(sum.floors.totals()))
+    properties.push_back(
+        fmt::format(R"({{"name": {}, "held": {}, "failed": {}, "not_reached": {}, "known_failure": {}}})",
+                    json_text(each.name), each.held, each.failed,
+                    sum.runs - std::min(sum.runs, each.held + each.failed), each.is_known));
+  return properties.empty() ? "" : fmt::format("    \"properties\": [{}],\n", fmt::join(properties, ", "));
 }
 
 /// The fields that `merge` needs.
@@ -130,66 +139,14 @@ std::string json_of(const CampaignReport& report) {
       json_text(sum.floors.below()), sum.events, sum.acknowledged, sum.simulated_ms,
       seconds_of(report.cost.wall), seconds_of(report.cost.processor),
       json_text(evidence_summary(sum.floors.totals())), json_list(warnings_of(report)), merge_fields(report),
-      performance_field(sum.performance), bad, json_of(sum.marks));
-}
-
-/// Text as XML takes it; what no XML may hold becomes a question mark.
-std::string escaped(std::string_view text) {
-  std::string out;
-  for (const char c : valid_utf8(text)) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\n': out += "&#10;"; break;
-      default: out += static_cast<unsigned char>(c) < 0x20 ? '?' : c;
-    }
-  }
-  return out;
-}
-
-std::string junit_of(const BadRun& run, const CampaignReport& report) {
-  const std::string head =
-      fmt::format("    <testcase classname=\"{}\" name=\"seed {}{}\">", escaped(report.invocation.scenario),
-                  run.seed, run.at_site.empty() ? "" : escaped(' ' + run.at_site));
-  const std::string command =
-      escaped("replay: " + replay_command(invocation_of(run, report.invocation), run.seed));
-  if (run.violation)
-    return head + fmt::format("<failure type=\"{}\" message=\"{}\">{}</failure></testcase>\n",
-                              escaped(run.violation->oracle), escaped(run.violation->detail), command);
-  if (!run.unknown.empty())
-    return head + fmt::format("<error type=\"unknown\" message=\"{}\">{}</error></testcase>\n",
-                              escaped(run.unknown), command);
-  return head + fmt::format("<system-out>{}; {}</system-out></testcase>\n",
-                            escaped("too little activity: " + run.thin), command);
-}
-
-std::string junit_of(const CampaignReport& report) {
-  const CampaignSum& sum = report.sum;
-  const std::string error = report.incomplete.empty() ? sum.floors.below() : report.incomplete;
-  std::string text =
-      fmt::format("  <testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" time=\"{:.3f}\">\n",
-                  escaped(report.invocation.scenario), report.bad_runs.size() + 1, sum.violations,
-                  sum.unknown + (error.empty() ? 0 : 1), seconds_of(report.cost.wall));
-  text += fmt::format("    <testcase classname=\"{}\" name=\"all of {} runs, seeds {} to {}\">",
-                      escaped(report.invocation.scenario), sum.runs, sum.first_seed, sum.last_seed);
-  if (!error.empty())
-    text += fmt::format("<error type=\"{}\" message=\"{}\"/>",
-                        report.incomplete.empty() ? "floors" : "incomplete", escaped(error));
-  std::string output = evidence_summary(sum.floors.totals());
-  for (const std::string& warning : warnings_of(report))
-    output += (output.empty() ? "WARNING: " : "\nWARNING: ") + warning;
-  if (!output.empty()) text += fmt::format("<system-out>{}</system-out>", escaped(output));
-  text += "</testcase>\n";
-  for (const BadRun& run : report.bad_runs) text += junit_of(run, report);
-  return text + "  </testsuite>\n";
+      performance_field(sum.performance) + properties_field(sum), bad, json_of(sum.marks));
 }
 
 }  // namespace
 
 Invocation invocation_of(const BadRun& run, Invocation campaign) {
   campaign.at_site = run.at_site;
+  if (!run.oracles_off.empty()) campaign.oracles_off = run.oracles_off;
   return campaign;
 }
 
@@ -199,10 +156,19 @@ std::string json_text(const std::vector<CampaignReport>& reports) {
   return "{\"campaigns\": [\n" + text + "\n]}\n";
 }
 
-std::string junit_text(const std::vector<CampaignReport>& reports) {
-  std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n";
-  for (const CampaignReport& report : reports) text += junit_of(report);
-  return text + "</testsuites>\n";
+std::vector<std::string> warnings_of(const CampaignReport& report) {
+  std::vector<std::string> warnings = report.command_warnings;
+  for (std::string& warning : campaign_warnings(report.sum.floors.totals()))
+    warnings.push_back(std::move(warning));
+  return warnings;
+}
+
+std::vector<const BadRun*> failures_of_property(const CampaignReport& report, const std::string& name) {
+  std::vector<const BadRun*> runs;
+  for (const BadRun& run : report.bad_runs)
+    if (run.violation && run.property == name) runs.push_back(&run);
+  std::ranges::sort(runs, {}, [](const BadRun* run) { return std::pair(run->evidence.empty(), run); });
+  return runs;
 }
 
 }  // namespace pawl::sim

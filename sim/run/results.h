@@ -1,5 +1,5 @@
 #pragma once
-// What campaigns came to, for programs: as JSON, and as JUnit's XML for those who show tests.
+// The results of campaigns, and their form as JSON.
 
 #include <cstdint>
 #include <optional>
@@ -21,6 +21,11 @@ struct BadRun {
   std::string evidence;
   /// As in RunSettings.
   std::string at_site{};
+  /// The property that the violation breaks, if it is one of real programs.
+  std::string property{};
+  bool is_known = false;
+  /// Set if the run had more of them than its campaign, to get past an earlier failure of its seed.
+  std::string oracles_off{};
 };
 
 /// How this run of a campaign was asked for.
@@ -60,8 +65,9 @@ struct CampaignReport {
 /// the member's name says.
 std::string json_text(const std::vector<CampaignReport>& reports);
 
-/// A suite for each scenario: a test for each bad run, and one for all others together. A violation is a
-/// failure; what proves too little is an error.
-std::string junit_text(const std::vector<CampaignReport>& reports);
+/// Those of the command, and those that follow from the sum.
+std::vector<std::string> warnings_of(const CampaignReport& report);
+/// The listed runs that break this property, those with evidence first.
+std::vector<const BadRun*> failures_of_property(const CampaignReport& report, const std::string& name);
 
 }  // namespace pawl::sim

@@ -33,8 +33,8 @@ std::int64_t largest(const pb::FieldDescriptor& field) {
 }
 
 std::int64_t smallest(const pb::FieldDescriptor& field, std::span<const std::string_view> from_1) {
-  static constexpr std::array<std::string_view, 5> kFrom1{"every_ms", "burst_ms", "slow_factor", "count",
-                                                          "timeout_ms"};
+  static constexpr std::array<std::string_view, 6> kFrom1{"every_ms", "burst_ms",  "slow_factor",
+                                                          "count",    "within_ms", "timeout_ms"};
   const auto& name = field.name();
   if (name == "wall_off_ms" || name == "jump_ms") return -kMillisMax;
   if (name == "drift_ppm_max") return 0;

@@ -56,7 +56,8 @@ SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world",
              "isolation", "evidence", "cli", "workload")
 
 # The folders of sim/external, from the bottom up. Each may include those before it.
-EXTERNAL_STACK = ("base", "disk", "net", "linux", "host", "workloads", "clients", "maelstrom", "run", "cli")
+EXTERNAL_STACK = ("base", "disk", "net", "linux", "host", "workloads", "clients", "maelstrom", "properties", "run",
+                  "cli")
 # The headers of sim/external/linux that the folders above it may include.
 LINUX_INTERFACE = ("process.h", "host_holds.h", "host_ipc.h", "site_call.h")
 # A folder of sim/external with more modules has more than one job.

@@ -74,6 +74,8 @@ external_test(sim_clusters_test clusters_test.py sim Leaders.test_a_sign_aims_th
 external_test(sim_clusters_campaign clusters_test.py campaign Leaders Kinds Actions Defaults)
 external_test(sim_costs_test costs_test.py sim Costs Cache)
 external_test(sim_costs_campaign costs_test.py campaign Slow)
+external_test(sim_properties_test properties_test.py sim Quick)
+external_test(sim_properties_campaign properties_test.py campaign Queries)
 external_test(sim_host_test host_test.py sim)
 external_test(sim_sites_test sites_test.py sim Quick)
 external_test(sim_sites_campaign sites_test.py campaign Slow)

@@ -138,7 +138,7 @@ SLOW = (
          at_call="asserts(assert_type='reachability', must_hit=False)"),
     Case("a goal is reached", PASS, " 0 unknown", at_call="asserts(assert_type='sometimes', condition=True)",
          command="run"),
-    Case("a goal is never reached", UNKNOWN, 'the assertion "M" was never reached',
+    Case("a goal is never reached", UNKNOWN, 'the property "M" was never reached',
          at_call="asserts(assert_type='sometimes', condition=False)", command="run"),
     Case("silence after the faults", VIOLATION, "serves-again", at_call="if again: answer = 'ignore'",
          faults=once("CRASH")),
