@@ -1,0 +1,6 @@
+create table product (stock integer, price integer, unit text)
+insert into product values (100000, 5, 'euro')
+create table orders (id text primary key, paid boolean default false, attempts integer default 0)
+create table outbox (id text primary key, queued_at timestamptz)
+create table receipts (id text)
+create table migrations (name text primary key)

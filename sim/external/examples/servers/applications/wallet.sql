@@ -1,0 +1,8 @@
+create table accounts (name text primary key, balance integer)
+insert into accounts values ('alice', 10), ('bob', 10)
+create table webhooks (id text primary key)
+create table credits (webhook text)
+create table addresses (customer text primary key, address text)
+create table numbering (token integer, last integer)
+insert into numbering values (0, 0)
+create table statements (number text)
