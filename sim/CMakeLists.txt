@@ -18,7 +18,8 @@ find_package(Threads REQUIRED)
 pawl_library(pawl_sim
   choice/recording.cc choice/stream.cc
   client/fiber.cc client/session.cc
-  evidence/evidence.cc evidence/plots.cc evidence/stacks.cc evidence/timeline.cc ${CMAKE_BINARY_DIR}/sim/evidence/timeline.html.inc
+  evidence/evidence.cc evidence/named_values.cc
+  evidence/plots.cc evidence/stacks.cc evidence/timeline.cc ${CMAKE_BINARY_DIR}/sim/evidence/timeline.html.inc
   system/small_bounds.cc
   isolation/isolate.cc isolation/remote_run.cc isolation/shared_log.cc isolation/worker.cc
   oracle/campaign_counts.cc oracle/fault_warnings.cc oracle/findings.cc oracle/history_check.cc

@@ -47,11 +47,13 @@ std::string site_visits_complaint(const std::string& list) {
 std::vector<Option> options_of(EachSiteRequest& request) {
   return {
       {.name = "--each-site",
-       .about = "repeat each seed with a fault at each place where a real program changes its disk",
+       .about = "repeat each seed with a fault at each place where a real program changes its disk or sends "
+                "a request",
        .place = &request.is_wanted,
        .excludes = "--at-site"},
       {.name = "--site-faults",
-       .about = "comma-separated faults for each site: kill-process, crash (these two by default), "
+       .about = "comma-separated faults for each site: kill-process, crash, lose-reply, delay-reply (these "
+                "four by default), "
                 "crash-keep-all, crash-keep-some, pause, full-disk, failed-disk or all",
        .place = &request.faults,
        .complaint = site_faults_complaint},
@@ -92,11 +94,12 @@ std::expected<EachSiteRequest, std::string> each_site_request(const EachSiteRequ
   const auto either = [](const std::string& first, const std::string& second) {
     return first.empty() ? second : first;
   };
-  return EachSiteRequest{.is_wanted = options.is_wanted || own.is_wanted,
-                         .faults = either(options.faults, either(own.faults, "kill-process,crash")),
-                         .visits = either(options.visits, either(own.visits, "first")),
-                         .depth = options.depth != 0 ? options.depth : std::max(own.depth, 1U),
-                         .filter = either(options.filter, own.filter)};
+  return EachSiteRequest{
+      .is_wanted = options.is_wanted || own.is_wanted,
+      .faults = either(options.faults, either(own.faults, "kill-process,crash,lose-reply,delay-reply")),
+      .visits = either(options.visits, either(own.visits, "first")),
+      .depth = options.depth != 0 ? options.depth : std::max(own.depth, 1U),
+      .filter = either(options.filter, own.filter)};
 }
 
 std::string identity_of(const EachSiteRequest& request) {
@@ -104,9 +107,9 @@ std::string identity_of(const EachSiteRequest& request) {
   return fmt::format("{} {} {} {}", request.faults, request.visits, request.depth, request.filter);
 }
 
-void EachSitePlan::add_new_sites(const std::string& at_site, const std::vector<DiskSite>& sites) {
+void EachSitePlan::add_new_sites(const std::string& at_site, const std::vector<FaultSite>& sites) {
   const std::string earlier = at_site == kNoSiteFault ? "" : at_site + ',';
-  for (const DiskSite& site : sites) {
+  for (const FaultSite& site : sites) {
     if (!known_.insert(site.id).second ||
         !fmt::format("{} {} {}", site_id_text(site.id), site.text, site.functions).contains(request_.filter))
       continue;
@@ -130,7 +133,7 @@ EachSitePlan::Round EachSitePlan::take_round() {
   return round;
 }
 
-std::set<std::uint64_t> EachSitePlan::visits_to_strike(const DiskSite& site) const {
+std::set<std::uint64_t> EachSitePlan::visits_to_strike(const FaultSite& site) const {
   std::set<std::uint64_t> visits;
   if (names_item(request_.visits, "first")) visits.insert(1);
   if (names_item(request_.visits, "last")) visits.insert(site.visits);

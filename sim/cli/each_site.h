@@ -30,7 +30,7 @@ class EachSitePlan {
   EachSitePlan(const EachSiteRequest& request, std::uint64_t seed) : request_(request), seed_(seed) {}
 
   /// Plans runs for those of a run's sites that no earlier one has passed. `at_site` is that run's.
-  void add_new_sites(const std::string& at_site, const std::vector<DiskSite>& sites);
+  void add_new_sites(const std::string& at_site, const std::vector<FaultSite>& sites);
   struct Round {
     /// The RunSettings::at_site of each run.
     std::vector<std::string> runs;
@@ -41,7 +41,7 @@ class EachSitePlan {
   Round take_round();
 
  private:
-  std::set<std::uint64_t> visits_to_strike(const DiskSite& site) const;
+  std::set<std::uint64_t> visits_to_strike(const FaultSite& site) const;
 
   const EachSiteRequest& request_;
   std::uint64_t seed_;

@@ -36,7 +36,7 @@ ExitCode list_sites(const Subject& subject, SitesRequest& request) {
   const RunResult result = isolate(scenario->runs, 1, request.isolation)()(settings);
   fmt::print("site        visits  call\n");
   std::uint64_t visits = 0;
-  for (const DiskSite& site : result.sites) {
+  for (const FaultSite& site : result.sites) {
     visits += site.visits;
     fmt::print("{} {:9}  {}\n", site_id_text(site.id), site.visits, single_line(site.text));
     if (!site.functions.empty()) fmt::print("{:22}in {}\n", "", single_line(site.functions));
@@ -60,8 +60,8 @@ Verb sites_verb(const Subject& subject, const std::string& program) {
       oracles_off_option(request->invocation.oracles_off, subject),
   };
   add_isolation(options, request->isolation);
-  return {"sites", "list the places at which real programs change their disks in one run", std::move(options),
-          [&subject, request] { return list_sites(subject, *request); }};
+  return {"sites", "list the places at which real programs change their disks or send requests in one run",
+          std::move(options), [&subject, request] { return list_sites(subject, *request); }};
 }
 
 }  // namespace pawl::sim

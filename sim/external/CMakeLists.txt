@@ -11,6 +11,9 @@ endfunction()
 add_sources(net net datagram_routing host_network segmentation socket tcp_connection)
 pawl_library(pawl_sim_net ${net} LIBS pawl_base fmt::fmt)
 
+add_sources(requests requests conversation http mysql payload postgres redis request_kinds transcript turns)
+pawl_library(pawl_sim_requests ${requests} LIBS pawl_sim_workloads Boost::headers)
+
 add_sources(disk disk data_directory disk_image file_content file_table live_names losses names scratch_space
             temporary_directory write_backs written_ranges)
 pawl_library(pawl_sim_disk ${disk} LIBS pawl_sim)
@@ -79,14 +82,14 @@ add_sources(rest host disk_cache preparation real_inputs)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites leader_watch
             loss_log member_watch own_limits run_holds run_results run_style server_guide service_watch site_nemesis site_table
-            system traffic workload_run)
+            request_sites strike_log system traffic workload_run)
 add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
             node_directories scenario server_guess shared_fields test_verb workload_reader)
 add_sources(rest properties evaluation property_schedule)
 add_sources(rest run property_host property_results)
 add_sources(rest cli property_reader)
 pawl_library(pawl_sim_external ${rest}
-  LIBS pawl_sim_hosts pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
+  LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
        pawl_sim_scenario)
 # It instantiates the simulator's templates, which is most of the compile time.
 set_source_files_properties(run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -55,8 +55,8 @@ PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)
 PAWL_SIM_MEMBERS(Choice, label, number, chosen, count, quiet)
 PAWL_SIM_MEMBERS(RunResult, seed, violation, unknown, floors, events, simulated, hash, figures, mark_counts,
                  strikes, recovery, edn, checker_model, fit, checker_init, host_names, is_unsupported,
-                 was_interrupted, performance, sites)
-PAWL_SIM_MEMBERS(DiskSite, id, visits, needs_space, is_end, text, functions)
+                 was_interrupted, performance, sites, kills_by_site)
+PAWL_SIM_MEMBERS(FaultSite, id, kind, visits, needs_space, is_end, is_spared, text, functions)
 PAWL_SIM_MEMBERS(Performance, operations, answers, messages, latencies, stable_latency)
 PAWL_SIM_MEMBERS(Latencies, counts)
 PAWL_SIM_MEMBERS(Violation, name, detail, step, at, node, is_of_answer, rule, about)

@@ -80,7 +80,7 @@ struct RunSettings {
   std::string core_host{};
   /// For real servers: faults at sites (site_faults.h), beside those of the scenario.
   std::string at_site{};
-  /// With at_site: the result lists the sites.
+  /// The result lists the sites. Those of the disk need at_site.
   bool lists_sites = false;
 };
 
@@ -117,7 +117,10 @@ struct RunResult {
   bool was_interrupted = false;
   Performance performance{};
   /// If they were asked for, in the order of their first visits.
-  std::vector<DiskSite> sites{};
+  std::vector<FaultSite> sites{};
+  /// With them: for each kill or power cut that struck by time, the kill at a site that comes closest, as in
+  /// RunSettings::at_site.
+  std::string kills_by_site{};
 
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;

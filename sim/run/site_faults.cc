@@ -14,7 +14,8 @@ namespace pawl::sim {
 namespace {
 
 constexpr std::array<std::string_view, kSiteFaultKindCount> kSiteFaultNames{
-    "kill-process", "crash", "crash-keep-all", "crash-keep-some", "pause", "full-disk", "failed-disk"};
+    "kill-process", "crash",       "crash-keep-all", "crash-keep-some", "pause",
+    "full-disk",    "failed-disk", "lose-reply",     "delay-reply"};
 constexpr std::string_view kSiteCountPrefix = "faults at site ";
 constexpr std::size_t kSiteIdDigits = 8;
 
@@ -57,7 +58,19 @@ bool is_power_cut(SiteFaultKind kind) {
          kind == SiteFaultKind::CrashKeepSome;
 }
 
-bool applies_to(SiteFaultKind kind, const DiskSite& site) {
+Duration usual_length(SiteFaultKind kind) {
+  // A pause outlasts the usual election timeouts, and a delay those of requests and leases.
+  if (kind == SiteFaultKind::Pause) return seconds(5);
+  if (kind == SiteFaultKind::DelayReply) return seconds(12);
+  if (kind == SiteFaultKind::FullDisk || kind == SiteFaultKind::FailedDisk) return seconds(2);
+  return milliseconds(100);
+}
+
+bool applies_to(SiteFaultKind kind, const FaultSite& site) {
+  if (kind == SiteFaultKind::LoseReply || kind == SiteFaultKind::DelayReply)
+    return site.kind == FaultSite::Kind::Reply;
+  if (site.kind != FaultSite::Kind::Disk)
+    return !site.is_spared && (kind == SiteFaultKind::KillProcess || kind == SiteFaultKind::Pause);
   if (site.is_end) return is_power_cut(kind);
   return kind != SiteFaultKind::FullDisk || site.needs_space;
 }
@@ -77,6 +90,20 @@ std::expected<std::vector<SiteFault>, std::string> parse_site_faults(std::string
     const auto fault = parse_site_fault(text);
     if (!fault) return std::unexpected(fault.error());
     faults.push_back(*fault);
+  }
+  return faults;
+}
+
+std::string site_fault_label(const SiteFault& fault) { return site_fault_text({fault.kind, fault.site}); }
+
+std::vector<SiteFault> site_faults_in(const ChoiceList& list) {
+  std::vector<SiteFault> faults;
+  const auto stream = list.streams.find(kSiteFaultStream);
+  if (stream == list.streams.end()) return faults;
+  for (const auto& [place, made] : stream->second) {
+    if (made.value == 0 || !place.label.contains('@')) continue;
+    if (const auto fault = parse_site_fault(place.label))
+      faults.push_back({fault->kind, fault->site, place.number});
   }
   return faults;
 }

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/time.h"
+#include "sim/choice/recording.h"
 #include "sim/oracle/floors.h"
 #include "sim/run/site.h"
 
@@ -21,15 +23,20 @@ enum class SiteFaultKind : std::uint8_t {
   Pause,
   FullDisk,
   FailedDisk,
+  /// The connection is reset in place of the reply.
+  LoseReply,
+  DelayReply,
 };
-inline constexpr int kSiteFaultKindCount = 7;
+inline constexpr int kSiteFaultKindCount = 9;
 
 std::string_view name_of(SiteFaultKind kind);
 /// The error lists the names.
 std::expected<SiteFaultKind, std::string> site_fault_kind_named(std::string_view name);
 bool is_power_cut(SiteFaultKind kind);
+/// Of a fault that at_site names.
+Duration usual_length(SiteFaultKind kind);
 /// False if the fault could make no difference there.
-bool applies_to(SiteFaultKind kind, const DiskSite& site);
+bool applies_to(SiteFaultKind kind, const FaultSite& site);
 
 struct SiteFault {
   SiteFaultKind kind = SiteFaultKind::KillProcess;
@@ -46,6 +53,15 @@ std::string site_id_text(std::uint32_t id);
 std::string site_fault_text(const SiteFault& fault);
 /// Reads such texts, separated by commas.
 std::expected<std::vector<SiteFault>, std::string> parse_site_faults(std::string_view list);
+
+// In a list of choices, `knobs kill-process@1a2b3c4d 3 100` is a fault of 100 ms at the third visit of a
+// site.
+inline constexpr const char* kSiteFaultStream = "knobs";
+inline constexpr std::uint64_t kSiteFaultMsMax = 86'400'000;
+/// A list with this choice in that stream has none of the scenario's faults.
+inline constexpr const char* kOnlyNamedFaults = "only_named_faults";
+std::string site_fault_label(const SiteFault& fault);
+std::vector<SiteFault> site_faults_in(const ChoiceList& list);
 
 /// How many faults have struck a site that the run has passed. As a floor that promises nothing, it adds up
 /// over runs and shards.

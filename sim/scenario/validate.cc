@@ -49,11 +49,14 @@ std::string check_points(const proto::Fault& fault, MessageTypes types) {
   using proto::Fault;
   constexpr std::array kAimable{Fault::CRASH,   Fault::KILL_PROCESS, Fault::PAUSE,     Fault::ISOLATE_LEADER,
                                 Fault::ONE_WAY, Fault::SLOW_DISK,    Fault::HUNG_DISK, Fault::CLOCK_JUMP};
-  const bool holds_messages = fault.kind() == Fault::HOLD_MESSAGES;
+  // With an aim it delays the replies of real servers, which check that themselves.
+  const bool holds_messages =
+      fault.kind() == Fault::HOLD_MESSAGES && (fault.aim_at().size() != 1 || fault.aim_at(0) != "request");
   const bool needs_types = holds_messages || !fault.at_message().empty();
   if (fault.at().empty() && !needs_types) return {};
   if (needs_types && types == MessageTypes::Unknown)
-    return "at_message and HOLD_MESSAGES are only for nodes that speak Maelstrom's protocol";
+    return "at_message and HOLD_MESSAGES are only for nodes that speak Maelstrom's protocol; for real "
+           "servers, HOLD_MESSAGES needs aim_at: \"request\"";
   if (needs_types && !fault.at().empty()) return "`at` cannot be combined with at_message or HOLD_MESSAGES";
   const char* field = needs_types ? "at_message" : "at";
   if (!holds_messages && std::ranges::find(kAimable, fault.kind()) == kAimable.end())

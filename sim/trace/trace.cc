@@ -45,11 +45,13 @@ void Trace::became_durable(SimTime at, HostId host, std::uint64_t number) {
 }
 
 void Trace::arrived(SimTime at, HostId to, HostId from, std::uint64_t flight) {
+  if (flight == kUntold) return;
   if (story_ != nullptr) story_->arrived(at, flight);
   if (sink_) line(at, to, "<- " + host_name(host_names_, from));
 }
 
 void Trace::lost(SimTime at, HostId from, HostId to, std::uint64_t flight) {
+  if (flight == kUntold) return;
   if (story_ != nullptr) story_->lost(at, flight);
   if (sink_)
     line(at, from,

@@ -58,6 +58,8 @@ class Trace {
                   std::span<const std::string_view> losses);
   void became_durable(SimTime at, HostId host, std::uint64_t number);
 
+  /// The flight of a message that is not worth telling.
+  static constexpr std::uint64_t kUntold = UINT64_MAX;
   /// A message arrived or was lost; it is known by the number that S::tell_sent gave its flight.
   void arrived(SimTime at, HostId to, HostId from, std::uint64_t flight);
   /// kNoHost is a client.

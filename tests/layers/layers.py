@@ -56,8 +56,8 @@ SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world",
              "isolation", "evidence", "cli", "workload")
 
 # The folders of sim/external, from the bottom up. Each may include those before it.
-EXTERNAL_STACK = ("base", "disk", "net", "linux", "host", "workloads", "clients", "maelstrom", "properties", "run",
-                  "cli")
+EXTERNAL_STACK = ("base", "disk", "net", "requests", "linux", "host", "workloads", "clients", "maelstrom",
+                  "properties", "run", "cli")
 # The headers of sim/external/linux that the folders above it may include.
 LINUX_INTERFACE = ("process.h", "host_holds.h", "host_ipc.h", "site_call.h")
 # A folder of sim/external with more modules has more than one job.
@@ -88,8 +88,9 @@ LAYERS = {
     ),
     "sim/external": Layer(
         pawl=("core/base", "sim", "checker"),
-        headers=PROTOBUF + FMT + JSON,
-        libraries=FMT_LIB + JSON_LIB + (r"PkgConfig::seccomp", r"PkgConfig::capstone", r"PkgConfig::libdw"),
+        headers=("boost/beast/http/",) + PROTOBUF + FMT + JSON,
+        libraries=FMT_LIB + JSON_LIB
+        + (r"Boost::headers", r"PkgConfig::seccomp", r"PkgConfig::capstone", r"PkgConfig::libdw"),
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),

@@ -1,0 +1,86 @@
+#include "sim/evidence/named_values.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+#include "sim/oracle/builtin.h"
+
+namespace pawl::sim {
+namespace {
+
+constexpr std::size_t kValuesMax = 4;
+
+bool is_digit(char letter) { return letter >= '0' && letter <= '9'; }
+bool is_in_word(char letter) { return std::isalnum(static_cast<unsigned char>(letter)) != 0; }
+bool is_in_value(char letter) {
+  return is_in_word(letter) || letter == '-' || letter == '_' || letter == '@';
+}
+
+/// Without what the simulator has put around the words of a command or of the checker.
+std::string_view own_words(std::string_view detail) {
+  constexpr std::string_view kQuote = "it last printed: ";
+  for (const char* const addition : {". At ", ". Before that", "; the simulator refused"})
+    detail = detail.substr(0, detail.find(addition));
+  const std::size_t quote = detail.find(kQuote);
+  return quote == std::string_view::npos ? detail : detail.substr(quote + kQuote.size());
+}
+
+/// The words around a number show that it counts or measures something.
+bool is_quantity(std::string_view before, std::string_view after) {
+  return std::ranges::any_of(std::array{"line ", "status ", "step ", "."},
+                             [&](const char* word) { return before.ends_with(word); }) ||
+         std::ranges::any_of(std::array{" ms", " s ", " times", " rows", " more"},
+                             [&](const char* word) { return after.starts_with(word); });
+}
+
+/// Such as c1 or n2.
+bool is_usual_host(std::string_view word) {
+  return (word.front() == 'c' || word.front() == 'n') && word.size() <= 3 && is_digit(word.back());
+}
+
+}  // namespace
+
+std::vector<std::string> values_named_in(const Violation& violation) {
+  for (const std::string_view oracle :
+       {kLinearizableRule.name, kCrashRule.name, oracle::kRecovery, oracle::kCheck})
+    if (violation.oracle == oracle) return {};
+  const std::string_view text = own_words(violation.detail);
+  std::vector<std::string> ids;
+  std::vector<std::string> quoted;
+  std::string number;
+  for (auto begin = text.begin(), end = begin;
+       (begin = std::find_if(end, text.end(), is_in_word)) != text.end();) {
+    end = std::find_if_not(begin, text.end(), is_in_value);
+    const std::string_view before(text.begin(), begin);
+    const std::string_view word(begin, end);
+    const std::string_view after(end, text.end());
+    if (std::ranges::all_of(word, is_digit)) {
+      if (number.empty() && !is_quantity(before, after)) number = word;
+    } else if (std::ranges::any_of(word, is_digit)) {
+      if (!is_usual_host(word) && !before.ends_with('/')) ids.emplace_back(word);
+    } else if (!after.empty() && (after.front() == '\'' || after.front() == '"') &&
+               before.ends_with(after.front())) {
+      quoted.emplace_back(word);
+    }
+  }
+  // A workload's element 65 travels as 65-LETTERS.
+  if (ids.empty() && !number.empty()) ids = {number + '-', number};
+  ids.insert(ids.end(), quoted.begin(), quoted.end());
+  ids.resize(std::min(ids.size(), kValuesMax));
+  return ids;
+}
+
+bool has_value(std::string_view text, std::string_view value) {
+  const bool is_number = is_digit(value.front());
+  for (std::size_t at = text.find(value); at != std::string_view::npos; at = text.find(value, at + 1)) {
+    const char before = at == 0 ? ' ' : text[at - 1];
+    const char after = at + value.size() == text.size() ? ' ' : text[at + value.size()];
+    // Neither the fraction of a number nor a parameter such as $1.
+    if (is_in_word(before) || (is_number && (before == '.' || before == '$'))) continue;
+    if (value.back() == '-' ? is_in_word(after) : !is_in_word(after)) return true;
+  }
+  return false;
+}
+
+}  // namespace pawl::sim

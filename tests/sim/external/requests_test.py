@@ -1,0 +1,208 @@
+"""Requests as text, as sites and as evidence. Usage: requests_test.py PAWL_SIM [TEST...]"""
+
+import json
+import re
+import shlex
+import sys
+
+sys.dont_write_bytecode = True
+
+from harness import HERE, main  # noqa: E402
+from servers_test import ServerTest, python  # noqa: E402
+
+CLEAN = " 0 violations, 0 unknown"
+QUICKLY = "--no-evidence --oracles-off deterministic --rerun-every 0"
+POSTGRES = """server {
+  hosts: "db" ready { log: "ready to accept connections" }
+  prepare: "/usr/lib/postgresql/*/bin/initdb --no-sync --auth trust pg"
+           " && echo 'host all all all trust' >> pg/pg_hba.conf"
+  command: "exec /usr/lib/postgresql/*/bin/postgres -D pg -h '*' -k /tmp"
+}"""
+MARIADB = """server {
+  hosts: "db" ready { log: "ready for connections" } local_clients: true
+  prepare: "mariadb-install-db --no-defaults --datadir=/data/db --auth-root-authentication-method=normal"
+  command: "exec /usr/sbin/mariadbd --no-defaults --datadir=/data/db --socket=/tmp/db.sock"
+}"""
+HTTP_SERVER = """
+import http.server
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = 'HTTP/1.1'
+    def respond(self, *fields, body=b''):
+        self.wfile.write(b'\\r\\n'.join([b'HTTP/1.1 200 OK', *fields, b'', body]))
+    def do_HEAD(self): self.respond(b'Content-Length: 5')
+    def do_GET(self): self.respond(b'Transfer-Encoding: chunked', body=b'2\\r\\nab\\r\\n1\\r\\nc\\r\\n0\\r\\n\\r\\n')
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers['Content-Length']))
+        self.respond(b'Content-Length: %d' % len(body), body=body)
+http.server.HTTPServer(('', 80), Handler).serve_forever()
+"""
+HTTP_CLIENT = """
+import http.client
+link = http.client.HTTPConnection('db')
+def ask(*request, **options): link.request(*request, **options); link.getresponse().read()
+ask('HEAD', '/')
+for order in ('17', '3f2a-9c', 'x7'): ask('GET', f'/api/v1/orders/{order}/items?page={order}')
+for letter in 'abcdefghijklmnopqrst': ask('GET', f'/users/{letter}')
+ask('POST', '/pay', b'{"order": 1}', headers={'Idempotency-Key': 'k1', 'Authorization': 'secret'})
+ask('POST', '/pay', b'x' * 8000 + b'END')
+ask('POST', '/pay', b'y' * 100000 + b'END')
+"""
+# It answers each connection's first bytes with those that follow a `|` in them.
+ECHO_SERVER = """
+import socket
+listener = socket.create_server(('', 80))
+while True:
+    link = listener.accept()[0]
+    while request := link.recv(9999): link.send(request.partition(b'|')[2] or b'.')
+"""
+# Each begins like a protocol, and then breaks its rules.
+BROKEN_CLIENT = r"""
+import socket, struct
+startup = struct.pack('!II', 16, 3 << 16) + b'user\0a\0\0'
+for first, second in ((b'GET / HTTP/1.1\r\n\r\n', b'\0|HTTP/1.1 x'), (b'*1\r\n$1\r\na\r\n', b'*-5\r\n$x\r\n|*9x\r\n'),
+                      (startup, b'B\0\0\0\5x|D\0\0\0\6\xff\xff'), (startup, b'Q\0\0\0\0'),
+                      (b'\x16\x03\x01secret', b'\x17\x03\x03secret')):
+    link = socket.create_connection(('db', 80))
+    for request in first, second, b'still here': link.send(request); link.recv(9999)
+    link.close()
+"""
+PREPARED_POSTGRES = """
+import ctypes
+pq = ctypes.CDLL('libpq.so.5')
+pq.PQconnectdb.restype = ctypes.c_void_p
+link = ctypes.c_void_p(pq.PQconnectdb(b'host=db dbname=postgres'))
+pq.PQprepare(link, b'add', b'insert into t values ($1, $2) returning id', 0, None)
+pq.PQexecPrepared(link, b'add', 2, (ctypes.c_char_p * 2)(b'300', None), None, None, 1)
+"""
+PREPARED_MARIADB = """
+import ctypes, struct
+my = ctypes.CDLL('libmariadb.so.3')
+my.mysql_init.restype = my.mysql_stmt_init.restype = ctypes.c_void_p
+link = ctypes.c_void_p(my.mysql_init(None))
+my.mysql_real_connect(link, b'db', b'root', None, b'shop', 0, None, 0)
+statement, sql = ctypes.c_void_p(my.mysql_stmt_init(link)), b'select id, name from t where id < ?'
+my.mysql_stmt_prepare(statement, sql, len(sql))
+limit = ctypes.c_int64(300)
+my.mysql_stmt_bind_param(statement, struct.pack('16xQ72xi12x', ctypes.addressof(limit), 8))
+for _ in 1, 2: my.mysql_stmt_execute(statement); my.mysql_stmt_store_result(statement)
+"""
+STATEMENTS = ("create table t (id int primary key, name text)", "begin", "insert into t values (1, 'it''s')",
+              "insert into t values (2, null), (-3, 'c') /* 3 */", "select name from t where id in (1, 2)", "commit",
+              "insert into t values (1, 'again')")
+# The fault that shows each mistake of ledger.pl.
+MISTAKES = {"marks-last": "kill-process", "retries-resets": "lose-reply", "retries-timeouts": "delay-reply"}
+
+
+class Requests(ServerTest):
+    def talk(self, server, command, *lines):
+        """Checks that the trace has these lines, and returns it and the kinds of the driver's requests."""
+        self.scenario(server, f"driver {{ command: {json.dumps(command)} }}", 'knob { name: "tcp_segment_bytes" '
+                      "min: 5 max: 5 }", "holds { runs_percent: 0 }", faults_ms=20000)
+        trace = self.sim("replay s.textproto --no-evidence")
+        # TCP may have split a message.
+        joined = re.sub(r"(?s) \[\d+>\d+[^\n]*\](?:\n[^\n]*(?:<- \w+|bytes \[[^\n]*))*\n[^\n]*: \.\.\. ", " ", trace)
+        for line in lines:
+            self.assertIn(line.replace(" ", ""), joined.replace(" ", ""))
+        return trace, re.findall(r"c1: reply from db: (.*)", self.sim("sites s.textproto"))
+
+    def ledger(self, worker, *more, faults_ms=1000):
+        files = f"files: {json.dumps(str(HERE / 'ledger.pl'))}"
+        self.scenario(f'server {{ hosts: "store" command: "exec perl ledger.pl store" {files} }}',
+                      f'server {{ hosts: "worker" command: "exec perl ledger.pl worker {worker}" {files} '
+                      'after: "store" ready { log: "working" } }',
+                      f'driver {{ command: "exec perl ledger.pl driver" {files} endless: true }}',
+                      f'check {{ command: "perl ledger.pl check" {files} }}', 'mix { spare: "store" }', *more,
+                      faults_ms=faults_ms, warmup_ms=100)
+
+
+def serving(code):
+    return f'server {{ hosts: "db" command: {json.dumps(python(code))} }}'
+
+
+class Quick(Requests):
+    def test_http(self):
+        trace, kinds = self.talk(serving(HTTP_SERVER), python(HTTP_CLIENT), "c1 -> db: HEAD / [",
+                                 "db -> c1: 200 OK abc [", ", reply to GET /api/v1/orders/17/items?page=17]",
+                                 'POST /pay (Idempotency-Key: k1) {"order": 1} [', "x" * 8000 + "END", "y... (cut) [")
+        self.assertNotRegex(trace, r"-> .*(secret|yEND)")
+        self.assertEqual(["HEAD /", "GET /api/v1/orders/#/items", *(f"GET /users/{c}" for c in "abcdefghijkl"),
+                          "GET /users (others)", "POST /pay"], kinds)
+
+    def test_redis(self):
+        commands = ("set cart:17 a", "set cart:bob b", "multi", "rpush jobs x y", "exec", "ping", "incr cart:17",
+                    "hello 3", "hset 7 f v", "hgetall 7", "get none")
+        _, kinds = self.talk('server { hosts: "db" command: "exec redis-server --protected-mode no" }',
+                             f"printf '%s\\n' {shlex.join(commands)} | redis-cli -h db", "c1 -> db: set cart:17 a [",
+                             "db -> c1: [2] [", "db -> c1: error ERR value is not an integer", "db -> c1: [f, v] [",
+                             "db -> c1: nil [", "reply to exec after rpush jobs x y]")
+        self.assertEqual(["SET cart:*", "RPUSH jobs", "EXEC after RPUSH jobs", "INCR cart:*", "HSET #", "HGETALL #",
+                          "GET none"], kinds)
+
+    def test_other_traffic_is_read_as_turns(self):
+        trace, kinds = self.talk(serving(ECHO_SERVER), python(BROKEN_CLIENT), "c1 -> db: 9 bytes of TLS [")
+        self.assertEqual(4, len(re.findall(r"c1 -> db: still here \[", trace)))
+        self.assertNotRegex(trace, r"-> .*secret")
+        self.assertLessEqual({"still", "turn 1", "turn 2"}, set(kinds))
+
+    def test_each_site_finds_each_mistake(self):
+        for mistake, fault in MISTAKES.items():
+            with self.subTest(mistake):
+                self.ledger(mistake)
+                self.sim(f"run s.textproto --each-site --site-filter 'reply from store: pay' --stop {QUICKLY}", (), 1,
+                         rf"order-1 was paid twice\. At [\d.]+ s, worker got {fault}@\w+ when store had answered `pay ")
+
+    def test_a_spared_server_and_a_driver_are_not_stopped(self):
+        self.ledger("marks-last")
+        self.sim(f"run s.textproto --each-site --site-faults all --site-filter c1: {QUICKLY}",
+                 says=f"2 runs for 1 sites\n.*{CLEAN}")
+
+    def test_a_wrong_aim_is_refused(self):
+        for fault, says in (('kind: CRASH aim_at: "request"', "requires KILL_PROCESS, PAUSE, RESET or HOLD_MESSAGES"),
+                            ('kind: RESET aim_at: "site"', "requires CRASH, "),
+                            ('kind: PAUSE aim_at: ["request", "now"]', "cannot be combined"),
+                            ("kind: HOLD_MESSAGES", 'needs aim_at: "request"')):
+            with self.subTest(fault):
+                self.ledger("marks-last", f"fault {{ {fault} }}")
+                self.sim("run s.textproto", (), 65, says)
+
+
+class Slow(Requests):
+    def test_postgres(self):
+        psql = shlex.join(["psql", "-h", "db", "postgres", *(f"-c{each}" for each in STATEMENTS)])
+        _, kinds = self.talk(POSTGRES, f"{psql}; {python(PREPARED_POSTGRES)}", "insert into t values (1, 'it''s') [",
+                             "db -> c1: (it's) (NULL) SELECT 2 [", "db -> c1: ERROR 23505: duplicate key",
+                             "returning id with $1 = 300, $2 = NULL [", "db -> c1: (300) INSERT 0 1 [")
+        self.assertEqual([STATEMENTS[0], "insert into t values (?)", "select name from t where id in (?)",
+                          "commit after insert into t values (?)", "insert into t values (?) returning id"], kinds)
+
+    def test_mariadb(self):
+        script = shlex.quote("; ".join(["create database shop", "use shop", *STATEMENTS]))
+        _, kinds = self.talk(MARIADB, f"mariadb --no-defaults -h db -u root -e {script}; {python(PREPARED_MARIADB)}",
+                             "db -> c1: OK, affected: 2 [", "db -> c1: (it's) (NULL) rows: 2 [",
+                             "db -> c1: ERROR 1062: Duplicate entry", "where id < ? with (300) [",
+                             "db -> c1: (-3, c) (1, it's) (2, NULL) rows: 3 [")
+        self.assertEqual(["insert into t values (?)", "select name from t where id in (?)",
+                          "commit after insert into t values (?)", "select id, name from t where id < ?"], kinds[-4:])
+
+    def test_all_faults_find_each_mistake_and_accuse_no_twin(self):
+        for mistake in MISTAKES:
+            with self.subTest(mistake):
+                self.ledger(mistake, faults_ms=4000)
+                self.sim(f"run s.textproto --nemesis all --runs 16 --stop {QUICKLY}", (), 1, "was paid twice")
+                self.ledger(f"{mistake} fixed", faults_ms=4000)
+                self.sim(f"run s.textproto --nemesis all --runs 16 {QUICKLY}", says=CLEAN)
+                self.sim(f"run s.textproto --each-site --site-faults all {QUICKLY}", says=CLEAN)
+
+    def test_a_database_alone_gets_no_faults_at_requests(self):
+        self.sim("init redis-sentinel")
+        self.assertNotIn("request.", self.choices_of("redis-sentinel.textproto"))
+        self.ledger("marks-last fixed", faults_ms=4000)
+        self.assertIn("request.", self.choices_of("s.textproto"))
+
+    def choices_of(self, scenario):
+        self.sim(f"replay {scenario} --nemesis all --time-limit 2 --quiet --save-choices all.txt")
+        return (self.directory / "all.txt").read_text()
+
+
+if __name__ == "__main__":
+    main()
