@@ -26,7 +26,7 @@ pawl_library(pawl_sim
   run/coverage_report.cc run/determinism.cc run/site_faults.cc base/strings.cc base/user_files.cc
   run/campaign.cc oracle/floors.cc run/marks.cc run/performance.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hold_places.cc search/hush.cc search/minimize.cc search/reduce.cc
-  search/shorten.cc search/smallest.cc search/trials.cc
+  search/saved_faults.cc search/shorten.cc search/smallest.cc search/trials.cc
   workload/history.cc workload/operation.cc
   oracle/property_counts.cc run/campaign_page.cc run/junit.cc
   base/event_queue.cc world/fault_text.cc world/links.cc world/message_census.cc world/nemesis.cc world/nemesis_absences.cc

@@ -10,6 +10,7 @@
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/run_limit.h"
+#include "sim/cli/saved_failure.h"
 #include "sim/run/determinism.h"
 
 namespace pawl::sim {
@@ -47,6 +48,8 @@ std::optional<Found> find(const Subject& subject, const FailingRun& run) {
       return std::nullopt;
     }
     start.choices = std::make_shared<const ChoiceList>(std::move(*list));
+  } else {
+    follow_saved_failure(stdout, *scenario, run.isolation, run.invocation.oracles_off);
   }
   scenario->runs = isolate(scenario->runs, run.jobs + 1, run.isolation);
   return Found{std::move(*scenario), std::move(start)};

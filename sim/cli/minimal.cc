@@ -37,9 +37,9 @@ void tell(std::FILE* out, const Minimized& minimized) {
 std::string regression_text(const ScenarioFile& scenario, const Minimized& minimized,
                             const std::string& file) {
   const Smallest& smallest = minimized.smallest;
-  return saved_failure_header(smallest.failure.oracle, smallest.result.violation->detail) +
-         (scenario.text_for_file ? scenario.text_for_file(smallest.choices, file)
-                                 : scenario.text_with(smallest.choices));
+  return saved_failure_header(minimized) + (scenario.text_for_file
+                                                ? scenario.text_for_file(smallest.choices, file)
+                                                : scenario.text_with(smallest.choices));
 }
 
 }  // namespace

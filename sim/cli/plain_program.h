@@ -36,8 +36,7 @@ template <System S>
 std::expected<ScenarioFile, std::string> read_plain_scenario(const std::string& path) {
   const auto scenario = PlainScenario::read(path, plain_words<S>());
   if (!scenario) return std::unexpected(scenario.error());
-  return ScenarioFile{path, runs_of<S>(*scenario), scenario->is_one_run(),
-                      [it = *scenario](const ChoiceList& choices) { return it.text_with(choices); }};
+  return scenario_file(path, runs_of<S>(*scenario), *scenario);
 }
 
 /// Does what the arguments say; returns the exit code (exit_code.h). It can `explore` if the system says what

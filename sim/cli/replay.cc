@@ -53,8 +53,6 @@ bool tell_fit(const AskedToReplay& asked, const RunSettings& settings, const Lis
 ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings settings,
                const RunResult& result) {
   fmt::print("{}", figures_text(result));
-  if (!result.violation && asked.invocation.choices.empty())
-    tell_if_not_reproduced(stdout, asked.invocation.scenario);
   settings.trace = nullptr;
   const EvidencePlace place = place_of(asked.invocation, asked.seed, asked.evidence);
   if (asked.wants_report && !result.violation &&
@@ -116,7 +114,7 @@ ExitCode stop_early(const AskedToReplay& asked, const ScenarioFile& scenario, Ru
 }
 
 ExitCode replay(const Subject& subject, AskedToReplay& asked) {
-  const auto scenario = subject.read(asked.invocation.scenario);
+  auto scenario = subject.read(asked.invocation.scenario);
   if (!scenario) {
     complain(scenario.error());
     return kDamaged;
@@ -143,6 +141,8 @@ ExitCode replay(const Subject& subject, AskedToReplay& asked) {
     complain("--stop-at-step cannot be combined with --save-choices, --save-sparse, --history or --report");
     return kUsage;
   }
+  if (settings.choices == nullptr)
+    follow_saved_failure(stdout, *scenario, asked.isolation, settings.oracles_off);
   if (asked.last_step) return stop_early(asked, *scenario, settings);
   const RunnerSource source = isolate(scenario->runs, 2, asked.isolation);
   const RunResult result = with_determinism_check(source, [](std::uint64_t) { return true; })()(settings);

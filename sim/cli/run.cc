@@ -137,9 +137,11 @@ class Campaign {
     if (scenario.text_with)
       report_.scenario_hash = fmt::format(
           "{:016x}", Hasher{}.add(scenario.text_with({}) + identity_of(asked.each_site)).finish().low);
+    saved_failure_note_ =
+        follow_saved_failure(asked.out, scenario_, asked.isolation, asked.campaign.oracles_off);
     // The spare runner repeats failures and makes their evidence.
     scenario_.runs =
-        isolate(scenario.runs, asked.campaign.job_count * (asked.minimizes ? 2 : 1) + 1, asked.isolation);
+        isolate(scenario_.runs, asked.campaign.job_count * (asked.minimizes ? 2 : 1) + 1, asked.isolation);
   }
 
   CampaignReport run() {
@@ -166,9 +168,7 @@ class Campaign {
     report_.cost.processor = cpu_time_with_workers() - processor_begin;
     if (untold_ > 0) fmt::print(asked_.out, "... and {} more\n", untold_);
     report_.command_warnings = warnings_so_far();
-    if (violations_ == 0 && !report_.was_interrupted)
-      if (std::string note = tell_if_not_reproduced(asked_.out, scenario_.path); !note.empty())
-        report_.command_warnings.push_back(std::move(note));
+    if (!saved_failure_note_.empty()) report_.command_warnings.push_back(saved_failure_note_);
     return std::move(report_);
   }
 
@@ -383,6 +383,7 @@ class Campaign {
   const AskedToRun& asked_;
   ScenarioFile scenario_;
   std::optional<std::chrono::nanoseconds> time_;
+  std::string saved_failure_note_;
   std::optional<ProgressBar> bar_;
   CampaignReport report_;
   /// Counted apart: thin runs, of which a long campaign has some, must not crowd out a violation's seed.

@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/cli/verb.h"
@@ -36,6 +37,8 @@ struct ScenarioFile {
   bool is_one_run = false;
   /// The text of this scenario with other choices.
   std::function<std::string(const ChoiceList&)> text_with;
+  /// Those that stand in the file.
+  std::optional<ChoiceList> choices{};
   /// If not empty, these shell words end a replay command and name the scenario in place of `path`.
   std::string arguments{};
   /// False if the system runs outside this program, whose coverage points then say nothing about it.
@@ -53,6 +56,16 @@ struct ScenarioFile {
   /// Without any limit, `run` makes a small campaign of it, and not one run.
   bool has_default_campaign = false;
 };
+
+/// For the ScenarioFile of any kind of scenario.
+template <class Scenario>
+ScenarioFile scenario_file(const std::string& path, RunnerSource runs, const Scenario& scenario) {
+  return {.path = path,
+          .runs = std::move(runs),
+          .is_one_run = scenario.is_one_run(),
+          .text_with = [scenario](const ChoiceList& choices) { return scenario.text_with(choices); },
+          .choices = scenario.choices() != nullptr ? std::optional(*scenario.choices()) : std::nullopt};
+}
 
 /// A rule broken by the system's core alone: without hosts, disks, clients or faults that the simulator
 /// makes.

@@ -13,6 +13,7 @@
 #include "checker/history/event_reader.h"
 #include "checker/page/page_of.h"
 #include "sim/base/user_files.h"
+#include "sim/evidence/named_values.h"
 #include "sim/evidence/plots.h"
 #include "sim/evidence/stacks.h"
 #include "sim/oracle/builtin.h"
@@ -57,6 +58,8 @@ struct Witnessed {
   Recording choices;
   Story story;
   std::vector<SimTime> event_times;
+  /// The size of the trace before each event.
+  std::vector<std::size_t> event_offsets;
 };
 
 Witnessed witness(const Runner& runner, RunSettings settings, const fs::path& folder) {
@@ -68,7 +71,9 @@ Witnessed witness(const Runner& runner, RunSettings settings, const fs::path& fo
   settings.story = &seen.story;
   settings.keep_history = true;
   settings.progress = [&seen](const RunProgress& progress) {
-    if (progress.stage == RunProgress::Stage::Event) seen.event_times.push_back(progress.at);
+    if (progress.stage != RunProgress::Stage::Event) return;
+    seen.event_times.push_back(progress.at);
+    seen.event_offsets.push_back(seen.trace.size());
   };
   seen.result = runner(settings);
   return seen;
@@ -119,6 +124,14 @@ void keep_story_around(std::uint64_t step, const Runner& runner, RunSettings set
   runner(settings);
 }
 
+/// That of the violation, unless the story has dropped the first request with the value that it names.
+std::uint64_t step_to_show(const Witnessed& seen, const Violation& violation, const ValueTrail& trail) {
+  if (trail.value.empty() || seen.story.flights().empty()) return violation.step;
+  const auto step = static_cast<std::size_t>(
+      std::ranges::upper_bound(seen.event_offsets, trail.first_offset) - seen.event_offsets.begin());
+  return step > 0 && seen.event_times[step - 1] < seen.story.flights().front().sent ? step : violation.step;
+}
+
 /// By node, the lines of the trace that tell its standard error, its starts and its deaths.
 std::map<std::string, std::string> node_logs(const std::string& trace) {
   constexpr std::string_view kOutput = " stderr: ";
@@ -133,12 +146,16 @@ std::map<std::string, std::string> node_logs(const std::string& trace) {
   return logs;
 }
 
-std::string guide(const Witnessed& seen, const Invocation& invocation, std::string_view checker_says) {
+std::string guide(const Witnessed& seen, const Invocation& invocation, std::string_view checker_says,
+                  const ValueTrail& trail) {
   std::string text = verdict_text(invocation, seen.result);
   if (text.empty())
     text = fmt::format("run passed\n  replay: {}\n", replay_command(invocation, seen.result.seed));
   if (!checker_says.empty())
     text += fmt::format("\nChecker verdict on the client history: {}\n", checker_says);
+  if (!trail.value.empty())
+    text += fmt::format("\n{} first appears in line {} of trace.txt:\n{}", trail.value, trail.first_line,
+                        trail.lines);
   text += "\ntimeline.html  interactive timeline of the run; start here\n";
   if (!checker_says.empty())
     text +=
@@ -216,9 +233,12 @@ std::expected<void, std::string> write_evidence(const Runner& runner, const RunS
     folder.write("plots.html", plots_page(timeline.title, seen.story, seen.result.performance));
   if (!seen.story.vocabulary().client_prefix.empty())
     for (const auto& [node, log] : node_logs(seen.trace)) folder.write(node + ".log", log);
-  if (timeline.violation) keep_story_around(timeline.violation->step, runner, settings, seen);
+  const ValueTrail trail = timeline.violation ? trail_in(seen.trace, *timeline.violation) : ValueTrail{};
+  timeline.named_value = trail.value;
+  if (timeline.violation)
+    keep_story_around(step_to_show(seen, *timeline.violation, trail), runner, settings, seen);
   folder.write("timeline.html", timeline_page(timeline));
-  folder.write("verdict.txt", guide(seen, invocation, timeline.checker_says));
+  folder.write("verdict.txt", guide(seen, invocation, timeline.checker_says, trail));
   if (!folder.failed().empty()) return std::unexpected(folder.failed());
   return {};
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 
+#include "sim/base/strings.h"
 #include "sim/oracle/builtin.h"
 
 namespace pawl::sim {
@@ -39,7 +40,47 @@ bool is_usual_host(std::string_view word) {
   return (word.front() == 'c' || word.front() == 'n') && word.size() <= 3 && is_digit(word.back());
 }
 
+/// What a message between two hosts carries. Empty for another line of a trace.
+std::string_view payload_of(std::string_view line) {
+  const std::size_t arrow = line.find(" -> ");
+  const std::size_t colon = line.find(": ");
+  return arrow < colon && colon != std::string_view::npos ? line.substr(colon + 2) : std::string_view();
+}
+
+bool tells_fault(std::string_view line) {
+  const std::string_view start = line.substr(0, line.find(": "));
+  return start.contains(" FAULT ") || (start.contains(" gets ") && start.contains('@'));
+}
+
+ValueTrail trail_of(std::string_view trace, const std::string& value) {
+  constexpr std::size_t kLinesMax = 16;
+  constexpr std::size_t kLineSizeMax = 300;
+  ValueTrail trail;
+  std::vector<std::string_view> lines;
+  std::size_t wanted_count = 0;
+  for (std::size_t at = 0, end = 0, number = 1;
+       lines.size() < kLinesMax && (end = trace.find('\n', at)) != std::string_view::npos;
+       at = end + 1, ++number) {
+    const std::string_view line = trace.substr(at, end - at);
+    const bool carries = has_value(payload_of(line), value);
+    if (carries && lines.empty()) trail = {value, number, at};
+    if (carries || (!lines.empty() && tells_fault(line))) lines.push_back(line);
+    if (carries) wanted_count = lines.size();
+  }
+  // The first fault after its last appearance may be the reason why there is no more.
+  lines.resize(std::min(lines.size(), wanted_count + 1));
+  for (const std::string_view line : lines)
+    trail.lines += valid_utf8(line.substr(0, kLineSizeMax)) + (line.size() > kLineSizeMax ? "...\n" : "\n");
+  return trail;
+}
+
 }  // namespace
+
+ValueTrail trail_in(std::string_view trace, const Violation& violation) {
+  for (const std::string& value : values_named_in(violation))
+    if (ValueTrail trail = trail_of(trace, value); !trail.value.empty()) return trail;
+  return {};
+}
 
 std::vector<std::string> values_named_in(const Violation& violation) {
   for (const std::string_view oracle :

@@ -16,4 +16,16 @@ std::vector<std::string> values_named_in(const Violation& violation);
 /// Whether the value stands in the text, other than as a part of a longer word or number.
 bool has_value(std::string_view text, std::string_view value);
 
+/// Where a value travels in a trace.
+struct ValueTrail {
+  /// Empty if no message between two hosts carries a value that the violation names.
+  std::string value;
+  /// Of the first such message. Lines count from 1.
+  std::size_t first_line = 0;
+  std::size_t first_offset = 0;
+  /// The first lines that have the value, and the faults between them.
+  std::string lines{};
+};
+ValueTrail trail_in(std::string_view trace, const Violation& violation);
+
 }  // namespace pawl::sim

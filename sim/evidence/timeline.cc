@@ -235,6 +235,7 @@ std::string data_of(const TimelineInput& input) {
   json.field("replay", std::string_view(input.replay));
   json.field("checker", std::string_view(input.checker_says));
   json.field("minimised", std::string_view(input.insight.minimised));
+  json.field("named", std::string_view(input.named_value));
   json.field("hasPlots", truth(input.has_plots));
   json.field("nodes", std::uint64_t{story.hosts()});
   json.field("end", micros(story.end()));

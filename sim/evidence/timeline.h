@@ -52,6 +52,8 @@ struct TimelineInput {
   Insight insight;
   /// plots.html lies beside the page.
   bool has_plots = false;
+  /// The page opens where this value, which the violation names, first appears. May be empty.
+  std::string named_value{};
 };
 
 /// The whole page. About 200 bytes a message, 50 a step.

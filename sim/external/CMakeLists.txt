@@ -1,6 +1,7 @@
 # Unmodified programs, which speak Maelstrom's protocol or TCP, as systems under test of pawl-sim.
 # docs/internals/supervisor.md is a map of the folders.
 find_package(nlohmann_json REQUIRED)
+find_package(OpenSSL REQUIRED)
 
 # add_sources(VARIABLE FOLDER MODULES...)
 function(add_sources variable folder)
@@ -80,17 +81,16 @@ pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_workloads pawl_sim_embedded p
 
 add_sources(rest host disk_cache preparation real_inputs)
 add_sources(rest clients client_pipe shipped_clients)
-add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites leader_watch
-            loss_log member_watch own_limits run_holds run_results run_style server_guide service_watch site_nemesis site_table
-            request_sites strike_log system traffic workload_run)
-add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
-            node_directories scenario server_guess shared_fields test_verb workload_reader)
 add_sources(rest properties evaluation property_schedule)
-add_sources(rest run property_host property_results)
-add_sources(rest cli property_reader)
+add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites http_calls
+            leader_watch loss_log member_watch own_limits property_host property_results request_sites run_holds
+            run_results run_style server_guide service_watch site_nemesis site_table strike_log system traffic
+            workload_run)
+add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
+            node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 pawl_library(pawl_sim_external ${rest}
   LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
-       pawl_sim_scenario)
+       pawl_sim_scenario OpenSSL::Crypto)
 # It instantiates the simulator's templates, which is most of the compile time.
 set_source_files_properties(run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The programs' processes take nearly all of the time.

@@ -8,6 +8,7 @@
 #include "sim/search/hold_places.h"
 #include "sim/search/hush.h"
 #include "sim/search/reduce.h"
+#include "sim/search/saved_faults.h"
 #include "sim/search/shorten.h"
 
 namespace pawl::sim {
@@ -129,8 +130,10 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   if (settings.show) settings.show("shrinking values", smallest, trials.run_count());
   bring_near(trials, smallest);
   minimized.was_cut_short = trials.is_over();
+  name_kills_by_site(trials, smallest);
   cut_after_counterexample(trials, smallest);
   save_cut(trials, smallest);
+  minimized.faults = run_and_list_faults(trials, trial_of(smallest.choices)).faults;
   minimized.runs = trials.run_count();
   minimized.smallest = std::move(smallest);
   return minimized;

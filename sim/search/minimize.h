@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -30,6 +31,8 @@ struct Minimized {
   std::uint64_t runs = 0;
   /// The time was over before everything was tried.
   bool was_cut_short = false;
+  /// As in FaultyRun.
+  std::set<std::string> faults;
 };
 
 /// An error says why there is nothing to make small.

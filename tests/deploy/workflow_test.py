@@ -1,4 +1,4 @@
-"""Lints the example workflow, and runs its commands on the tutorial's node."""
+"""Lints the example workflows, and runs their commands on the tutorial's node and on Redis."""
 
 import os
 import pathlib
@@ -11,12 +11,38 @@ import xml.etree.ElementTree
 import yaml
 from support import ROOT, TARBALL, output, require
 
-WORKFLOW = ROOT / "sim/external/examples/github-workflow.yml"
+EXAMPLES = ROOT / "sim/external/examples/github"
+WORKFLOW = EXAMPLES / "nodes.yml"
 
 
 class Workflow(unittest.TestCase):
     def test_lint(self):
-        output("actionlint", WORKFLOW)
+        work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        output("git", "init", "-q", work)
+        for name, place in ("nodes", "workflows"), ("servers", "workflows"), ("action", "actions/pawl-sim"):
+            (work / ".github" / place).mkdir(parents=True, exist_ok=True)
+            shutil.copy(EXAMPLES / f"{name}.yml", work / ".github" / place)
+        output("actionlint", *work.glob(".github/workflows/*"))
+
+    def test_the_action_finds_the_bug_of_a_server(self):
+        work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        output("tar", "-xzf", TARBALL, "-C", work, "--strip-components=1")
+        steps = yaml.safe_load((EXAMPLES / "action.yml").read_text())["runs"]["steps"]
+        steps += yaml.safe_load((EXAMPLES / "servers.yml").read_text())["jobs"]["verdict"]["steps"]
+        commands = {step.get("name"): step.get("run") for step in steps} | {"Init": "pawl-sim init -- redis-server"}
+        variables = {"SCENARIO": "redis-server.textproto", "RUNS": "8", "ROUND": "1", "OPTIONS": "--holds 0",
+                     "PATH": f"{work}/bin:/usr/bin", "HOME": work}
+
+        def run(name, **more):
+            return subprocess.call(["bash", "-eo", "pipefail", "-c", commands[name]], cwd=work,
+                                   env=variables | more, stdout=subprocess.DEVNULL)
+
+        self.assertEqual([0, 0, 0, 1], [run("Init"), run("Simulate", SHARD="1/2"), run("Simulate", SHARD="2/2"),
+                                        run("Merge")])
+        self.assertTrue(xml.etree.ElementTree.parse(work / "results.xml").findall(".//failure"))
+        self.assertIn("timeline.html", (work / "campaign.html").read_text())
+        self.assertEqual(1, run("Simulate", SHARD="1/1"))
+        self.assertEqual(65, run("Simulate", SHARD="1/2", SCENARIO="campaign.html"))
 
     def test_commands_find_the_bug_and_keep_the_evidence(self):
         work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

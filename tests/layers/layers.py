@@ -88,9 +88,9 @@ LAYERS = {
     ),
     "sim/external": Layer(
         pawl=("core/base", "sim", "checker"),
-        headers=("boost/beast/http/",) + PROTOBUF + FMT + JSON,
+        headers=("boost/beast/http/", "openssl/pem.h") + PROTOBUF + FMT + JSON,
         libraries=FMT_LIB + JSON_LIB
-        + (r"Boost::headers", r"PkgConfig::seccomp", r"PkgConfig::capstone", r"PkgConfig::libdw"),
+        + (r"Boost::headers", r"OpenSSL::Crypto", r"PkgConfig::seccomp", r"PkgConfig::capstone", r"PkgConfig::libdw"),
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),

@@ -55,6 +55,16 @@ function showCounterexample(core) {
   view.top = 0;
   show(Math.min(from, bad.at - 2e3), bad.at, .08, .12);
 }
+/// The first requests with the value that the violation names, and their faults.
+function showValue() {
+  const near = carriers.slice(0, 12), struck = faultsOfValue();
+  $('search').value = data.named; view.query = data.named.toLowerCase();
+  setCone(false); countHits();
+  const from = Math.min(near[0].at, ...struck.map(it => it.at)), last = Math.max(near[0].at, ...struck.map(it => it.at));
+  const to = Math.max(last + 2e3, ...carriers.filter(it => it.at <= last).concat(carriers.filter(it => it.at > last).slice(0, 8)).map(it => it.end));
+  show(from, to, .04, .12);
+  select(null, false); goTo(stopAt(last));
+}
 function step(by) { const i = listed.indexOf(view.selected), next = listed[i < 0 ? (by > 0 ? 0 : listed.length - 1) : i + by]; if (next) select(next, true); }
 function nextHit() {
   const from = view.selected ? all.indexOf(view.selected) : NONE;
@@ -129,5 +139,5 @@ const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 prefersDark.addEventListener('change', () => setDark(prefersDark.matches));
 setDark(prefersDark.matches);
 compressIdle(idle.saved > data.end / 2);
-fillHead(); draw(); showBad(); setCone(true); draw(); drawMini(); fillList();
+fillHead(); draw(); showBad(); setCone(true); if (carriers.length) showValue(); draw(); drawMini(); fillList();
 document.body.dataset.ready = 'yes';

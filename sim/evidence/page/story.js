@@ -80,6 +80,16 @@ const byTime = (a, b) => a.at - b.at;
 const rank = { fault: 0, call: 1, moment: 3, write: 4, flight: 5, bad: 9 };
 const all = [...flights, ...writes, ...moments, ...calls, ...faults, ...(badThing ? [badThing] : [])].sort((a, b) => a.at - b.at || rank[a.type] - rank[b.type]);
 
+// The value that the violation names, such as the ID of an order, but not as a part of a longer word or number.
+const namedPattern = data.named && new RegExp('(?<![A-Za-z0-9' + (/^\d/.test(data.named) ? '.$' : '') + '])' + data.named + (data.named.endsWith('-') ? '' : '(?![A-Za-z0-9])'));
+const carriers = namedPattern ? flights.filter(it => namedPattern.test(it.text.slice(it.text.indexOf(' ', 2)))).sort(byTime) : [];
+/// The faults that the verdict names, or else the first one during the first requests with the value.
+function faultsOfValue() {
+  const named = faults.filter(it => it.text.includes(', ') && bad.detail.includes(it.text.slice(it.text.indexOf(', ') + 2)) && bad.detail.includes('At ' + (Math.floor(it.at / 1000) / 1000).toFixed(3) + ' s'));
+  const last = carriers[Math.min(carriers.length, 12) - 1];
+  return named.length ? named : faults.filter(it => !it.isHold && it.end >= carriers[0].at && it.at <= last.end + 1e5).sort(byTime).slice(0, 2);
+}
+
 // What comes in crowds is not worth its words beside a lane.
 {
   const shapes = new Map(), shapeOf = it => it.text.replace(/\d+/g, '#');

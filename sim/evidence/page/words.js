@@ -32,6 +32,13 @@ const earlierFaults = () => faults.filter(it => it.end < bad.at).sort((a, b) => 
 const shareWords = it => it ? Math.round(it[2] / Math.max(1, it[3]) * 100) + '%' + (it === jumpPoint() ? '' : ' before, now ') : '';
 function fillFacts() {
   const add = (className, ...inside) => $('facts').append(element('li', className, ...inside));
+  if (carriers.length) {
+    const first = carriers[0], struck = faultsOfValue();
+    add('culprit', link(data.named + ' first appears', showValue), ' at ' + ms(first.at) + ' ms: ' + short(who(first.node) + ' ' + first.text, 200));
+    for (const it of struck) add('fault', link(short(it.text, 240), () => select(it, true)), ' at ' + ms(it.at) + ' ms');
+    if (!struck.length) add('', 'no fault struck these requests');
+    return;
+  }
   culprits.forEach((n, i) => {
     const it = standingAt(n, bad.at), what = bad.node ? ' failed here: ' : i ? ' responded earlier: ' : culprits.length > 1 ? ' responded last: ' : ' responded: ';
     add('culprit', link(who(n), showBad), what + (it ? roleText(it) : 'starting'));

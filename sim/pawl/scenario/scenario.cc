@@ -93,8 +93,7 @@ std::expected<ScenarioFile, std::string> read_scenario(const std::string& path,
   auto scenario = Scenario::read(path);
   if (!scenario) return std::unexpected(scenario.error());
   scenario->add_store_client(store_client);
-  return ScenarioFile{path, runs_of(*scenario), scenario->is_one_run(),
-                      [it = *scenario](const ChoiceList& choices) { return it.text_with(choices); }};
+  return scenario_file(path, runs_of(*scenario), *scenario);
 }
 
 }  // namespace pawl::sim

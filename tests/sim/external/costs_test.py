@@ -117,6 +117,16 @@ class Cache(ServerTest):
                 self.assertEqual(count, len(before))
                 subprocess.run(change, shell=True, cwd=real / name, check=True)
                 self.assertEqual(("a ", False), (first[:2], product(command).startswith("a ")))
+        # Another job of a CI system has installed the same file again.
+        command = f"cat {real}/content/b"
+        product(command)
+        subprocess.run("cp -p b new; mv new b", shell=True, cwd=real / "content", check=True)
+        time.sleep(2)
+        before = stored()
+        product(command)
+        self.assertEqual(before, stored())
+        subprocess.run("echo c > new; touch -r b new; mv new b", shell=True, cwd=real / "content", check=True)
+        self.assertRegex(product(command), "^c ")
         for text in "a", "b":
             (self.directory / "given").write_text(text)
             self.assertRegex(product("cat given", 'files: "given"'), f"^{text} ")

@@ -10,7 +10,7 @@ import xml.etree.ElementTree
 sys.dont_write_bytecode = True
 
 from harness import EXAMPLES, main  # noqa: E402
-from servers_test import ServerTest, block, driver, register, server  # noqa: E402
+from servers_test import ServerTest, block, driver, python, register, server  # noqa: E402
 
 PASS, VIOLATION, UNKNOWN, REFUSED = 0, 1, 2, 65
 SLEEPS = driver("import time; time.sleep(3)")
@@ -84,6 +84,21 @@ class Quick(ServerTest):
         ):
             with self.subTest(text):
                 self.campaign(server(), SLEEPS, text, code=REFUSED, says=says)
+
+    def test_a_property_reads_the_http_calls_of_a_driver(self):
+        web = python("""
+import http.server
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        status = self.rfile.read(int(self.headers['Content-Length']))
+        self.wfile.write(b'HTTP/1.0 %s X\\r\\nLocation: /a\\r\\n\\r\\norder-%s' % (status, status) if int(status) else b'')
+http.server.HTTPServer(('', 80), Handler).serve_forever()""")
+        asks = block("driver", "for status in 201 409 503 0; do curl -s -H 'Key: k' -d $status db/orders; done; true")
+        shows = stated("P", "eventually", "within_ms: 1",
+                       command="jq -r '[.request, .body, .outcome, .status, .reply] | join(\",\")' $PAWL_CALLS; exit 1")
+        self.campaign(server(web), asks, shows, code=VIOLATION,
+                      says="POST /orders,201,ok,201,order-201 POST /orders,409,fail,409,order-409 "
+                           "POST /orders,503,unknown,503,order-503 POST /orders,0,unknown,,")
 
     def junit(self):
         cases = xml.etree.ElementTree.parse(self.directory / "r.xml").iter("testcase")

@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
@@ -155,6 +156,49 @@ class Quick(Requests):
         self.ledger("marks-last")
         self.sim(f"run s.textproto --each-site --site-faults all --site-filter c1: {QUICKLY}",
                  says=f"2 runs for 1 sites\n.*{CLEAN}")
+
+    def test_a_saved_failure_keeps_its_meaning(self):
+        kills = 'fault { kind: KILL_PROCESS hosts: "worker" every_ms { min: 300 max: 900 } lasts_ms { min: 10 max: 50 } }'
+        self.ledger("marks-last", kills, "holds { runs_percent: 0 }", faults_ms=2000)
+        scenario = self.directory / "s.textproto"
+        scenario.write_text(scenario.read_text().replace("exec perl ledger.pl worker", "GAP=0.1 exec perl ledger.pl worker"))
+        seed = re.search(r"VIOLATION seed (\d+)", self.sim(f"run s.textproto --runs 20 --stop {QUICKLY}", (), 1))[1]
+        self.sim(f"minimize s.textproto --seed {seed} --seconds 1 --no-evidence --save saved.textproto", (), 1)
+        saved = (self.directory / "saved.textproto").read_text()
+        self.assertIn("kill-process@", saved.partition("choices:")[2])
+        for name, old, new, code, says in (
+            ("the worker starts later", "GAP=0.1", "START_DELAY=0.15 GAP=0.1", 1, "was paid twice"),
+            ("the visit is not made", r"(kill-process@\w{8}) \d+", r"\1 9999", 1, "A run close to it does"),
+            ("the bug is fixed", "marks-last", "marks-last fixed", 0, "Neither do .* runs close to it"),
+            ("the request is gone", "GAP=0.1 exec", "echo working; exec sleep 999 #", 2, "never struck"),
+        ):
+            with self.subTest(name):
+                (self.directory / "changed.textproto").write_text(re.sub(old, new, saved))
+                self.sim(f"run changed.textproto {QUICKLY}", (), code, says)
+                self.sim("replay changed.textproto --quiet --no-evidence", (), code, says)
+
+    def test_the_evidence_opens_at_the_value_of_the_verdict(self):
+        self.ledger("retries-resets")
+        self.sim("run s.textproto --each-site --site-filter 'from store: pay' --site-faults lose-reply", (), 1)
+        [folder] = self.directory.glob("pawl-failures/s-*")
+        self.assertRegex((folder / "verdict.txt").read_text(),
+                         r"order-1 first appears in line \d+ of trace.txt:\n.*store -> worker: order-1.*\n(.*\n)*"
+                         r".*pay order-1.*\n(.*\n)*.*gets lose-reply@.*\n(.*\n)*.*pay order-1")
+        self.assertIn('"named":"order-1"', (folder / "timeline.html").read_text())
+
+    def test_names_and_new_certificates(self):
+        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -keyout key.pem"
+                       " -out cert.pem -subj /CN=api.payments.example", shell=True, cwd=self.directory, check=True,
+                       capture_output=True)
+        serve = 'command: "exec openssl s_server -www -key key.pem -cert cert.pem" files: ["key.pem", "cert.pem"]'
+        ask = ('driver { command: "curl -sSf --cacert cert.pem https://api.payments.example:4433 && getent hosts '
+               'Stand_In.2" files: "cert.pem" }')
+        stand_in = f'server {{ hosts: "Stand_In.2" aliases: "api.payments.example" {serve} }}'
+        self.replay(stand_in, ask, says="run passed")
+        self.replay(stand_in, ask, "start_time: 1700000000", code=1, says="not yet valid")
+        for name in "10.0.0.1", "a b", "../a", "-a", "LocalHost", "C1":
+            with self.subTest(name):
+                self.replay(f'server {{ hosts: "{name}" {serve} }}', ask, code=65, says="no host name|two hosts")
 
     def test_a_wrong_aim_is_refused(self):
         for fault, says in (('kind: CRASH aim_at: "request"', "requires KILL_PROCESS, PAUSE, RESET or HOLD_MESSAGES"),

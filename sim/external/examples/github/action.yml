@@ -1,0 +1,54 @@
+# Copy this to .github/actions/pawl-sim/action.yml. servers.yml beside it is a workflow that uses it.
+name: pawl-sim
+description: Runs one shard of a simulation campaign, and keeps its results and the evidence of its failures.
+inputs:
+  scenario:
+    description: The scenario file.
+    required: true
+  runs:
+    description: The number of seeds of all shards together.
+    default: "100"
+  shard:
+    description: This job's share of the seeds, as I/N.
+    default: 1/1
+  round:
+    description: Each round has other seeds. By default a new run of the workflow is a new round.
+    default: ${{ github.run_number }}
+  options:
+    description: Further options of `pawl-sim run`, separated by spaces.
+    default: ""
+runs:
+  using: composite
+  steps:
+    - name: Restore the disks that `prepare` has made, and the unpacked images
+      uses: actions/cache@v4
+      with:
+        path: ~/.cache/pawl-sim
+        # pawl-sim checks each entry against what it was made from, so an old cache is safe.
+        key: pawl-sim-${{ inputs.scenario }}-${{ github.run_id }}
+        restore-keys: pawl-sim-${{ inputs.scenario }}-
+    - name: Simulate
+      shell: bash
+      env:
+        SCENARIO: ${{ inputs.scenario }}
+        RUNS: ${{ inputs.runs }}
+        SHARD: ${{ inputs.shard }}
+        ROUND: ${{ inputs.round }}
+        OPTIONS: ${{ inputs.options }}
+      run: |
+        read -ra options <<<"$OPTIONS"
+        status=0
+        pawl-sim run "$SCENARIO" --seed "$((ROUND * RUNS))" --runs "$RUNS" --shard "$SHARD" --jobs "$(nproc)" \
+          --json "shard-${SHARD%/*}.json" --junit "shard-${SHARD%/*}.xml" "${options[@]}" || status=$?
+        # Exit codes 1 and 2 are verdicts. With several shards, `pawl-sim merge` gives the verdict for all together.
+        [ "$status" -gt 2 ] || [ "${SHARD#*/}" = 1 ] || status=0
+        exit "$status"
+    - name: Keep the results, and each failure's timeline, trace and replay command
+      if: always()
+      uses: actions/upload-artifact@v4
+      with:
+        name: shard-${{ strategy.job-index }}
+        path: |
+          shard-*.json
+          shard-*.xml
+          pawl-failures/

@@ -1,0 +1,31 @@
+"""An ordinary integration test of the shop. SHOP_URL says where the shop runs."""
+
+import json
+import os
+import time
+import urllib.request
+
+import pytest  # type: ignore
+
+SHOP_URL = os.environ.get("SHOP_URL", "http://localhost:8000")
+
+
+def charges() -> list[str]:
+    """Waits until the shop answers."""
+    while True:
+        try:
+            return list(json.load(urllib.request.urlopen(f"{SHOP_URL}/charges", timeout=5)))
+        except OSError:
+            time.sleep(1)
+
+
+@pytest.mark.parametrize("order", [f"order-{number}" for number in range(1, 101)])
+def test_an_order_is_charged_once(order: str) -> None:
+    try:
+        urllib.request.urlopen(f"{SHOP_URL}/orders", order.encode(), timeout=5)
+    except OSError:
+        pytest.skip("the shop may or may not have taken the order")
+    while order not in charges():
+        time.sleep(0.1)
+    time.sleep(0.2)
+    assert charges().count(order) == 1, f"{order} was charged twice"

@@ -1,0 +1,103 @@
+#include "sim/search/saved_faults.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "sim/run/site_faults.h"
+
+namespace pawl::sim {
+namespace {
+
+/// Seeds that draw all choices that the list leaves open.
+constexpr std::uint64_t kSeedsAround = 8;
+
+void add_site_fault(ChoiceList& list, const SiteFault& fault, ChoiceList::Made length_ms) {
+  list.streams[kSiteFaultStream][{site_fault_label(fault), fault.visit}] = length_ms;
+}
+
+ChoiceList without_site_faults(ChoiceList list) {
+  for (const SiteFault& fault : site_faults_in(list))
+    list.streams[kSiteFaultStream].erase({site_fault_label(fault), fault.visit});
+  return list;
+}
+
+/// Each named fault strikes so many visits later. Nothing if one would come before the first visit.
+std::optional<ChoiceList> with_shifted_visits(const ChoiceList& list, std::int64_t shift) {
+  ChoiceList shifted = without_site_faults(list);
+  for (SiteFault fault : site_faults_in(list)) {
+    const ChoiceList::Made length =
+        list.streams.at(kSiteFaultStream).at({site_fault_label(fault), fault.visit});
+    const std::int64_t visit = static_cast<std::int64_t>(fault.visit) + shift;
+    if (visit < 1) return std::nullopt;
+    fault.visit = static_cast<std::uint64_t>(visit);
+    add_site_fault(shifted, fault, length);
+  }
+  return shifted;
+}
+
+std::vector<Trial> trials_around(ChoiceList list) {
+  std::vector<Trial> trials;
+  const std::vector<SiteFault> named = site_faults_in(list);
+  if (!named.empty()) {
+    const auto first = static_cast<std::int64_t>(std::ranges::min(named, {}, &SiteFault::visit).visit);
+    for (const std::int64_t shift : std::set<std::int64_t>{1 - first, -2, -1, 1, 2})
+      if (auto shifted = shift == 0 ? std::nullopt : with_shifted_visits(list, shift))
+        trials.push_back(trial_of(*std::move(shifted)));
+  }
+  list.rule = ChoiceList::Rule::Partial;
+  // The sites may be gone, so half of the seeds have the scenario's own faults instead.
+  ChoiceList unnamed = without_site_faults(list);
+  unnamed.streams[kSiteFaultStream].erase({kOnlyNamedFaults, 0});
+  for (std::uint64_t seed = 1; seed <= 2 * kSeedsAround; ++seed)
+    trials.push_back(trial_of(seed <= kSeedsAround ? list : unnamed, seed));
+  return trials;
+}
+
+}  // namespace
+
+void name_kills_by_site(Trials& trials, Smallest& smallest) {
+  RunSettings listing;
+  listing.lists_sites = true;
+  const auto kills = parse_site_faults(trials.run(trial_of(smallest.choices), listing).kills_by_site);
+  if (!kills || kills->empty()) return;
+  // The last kill alone is the likeliest cause, and the shortest to read.
+  std::vector<std::vector<SiteFault>> attempts;
+  for (auto kill = kills->rbegin(); kill != kills->rend() && attempts.size() < kSeedsAround; ++kill)
+    attempts.push_back({*kill});
+  if (kills->size() > 1) attempts.push_back(*kills);
+  const auto usual_ms =
+      static_cast<std::uint64_t>(usual_length(SiteFaultKind::KillProcess).ns / milliseconds(1).ns);
+  for (const std::vector<SiteFault>& faults : attempts) {
+    ChoiceList list = smallest.choices;
+    list.streams[kSiteFaultStream][{kOnlyNamedFaults, 0}] = {1, 0};
+    for (const SiteFault& fault : faults) add_site_fault(list, fault, {usual_ms, 0});
+    if (auto run = record_prefix(trials, trial_of(std::move(list)), smallest, kEventsMax)) {
+      smallest = *std::move(run);
+      return;
+    }
+  }
+}
+
+FaultyRun run_and_list_faults(Trials& trials, const Trial& trial) {
+  Story story;
+  RunSettings settings;
+  settings.story = &story;
+  FaultyRun run{trials.run(trial, settings), {}};
+  for (const Story::Fault& fault : story.faults()) run.faults.emplace(fault.name);
+  return run;
+}
+
+std::optional<Trial> search_around(Trials& trials, const ChoiceList& choices,
+                                   const std::function<bool(const Violation&)>& is_sought,
+                                   const std::function<void(std::size_t, std::size_t)>& on_run) {
+  const std::vector<Trial> around = trials_around(choices);
+  for (std::size_t i = 0; i < around.size() && !trials.is_over(); ++i) {
+    on_run(i, around.size());
+    const RunResult result = trials.run(around[i], {});
+    if (result.violation && is_sought(*result.violation)) return around[i];
+  }
+  return std::nullopt;
+}
+
+}  // namespace pawl::sim
