@@ -30,6 +30,12 @@ def cpu_seconds():
 
 
 class Applications(SimTest):
+    def setUp(self):
+        super().setUp()
+        # That check lists node_modules after each file that is copied.
+        del self.environment["PAWL_SIM_CHECK_NAMES"]
+        self.environment["PAWL_SIM_CACHE"] = str(self.directory / "cache")
+
     def scenario(self, name, mistake):
         if not (self.directory / f"{name}.textproto").exists():
             self.sim(f"init {name}")
