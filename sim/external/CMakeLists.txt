@@ -25,7 +25,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   pkg_check_modules(capstone REQUIRED IMPORTED_TARGET GLOBAL capstone)
   pkg_check_modules(libdw REQUIRED IMPORTED_TARGET GLOBAL libdw)
   add_sources(linux linux call_table kernel supervisor)
-  add_sources(linux linux/tracing call_filter call_log counter_trap debug_registers dormant_threads interrupter
+  add_sources(linux linux/tracing call_filter call_log container_entry counter_trap debug_registers dormant_threads interrupter
               progress_watch shared_image thread_table tracer)
   add_sources(linux linux/threads counting_loops crash_watch family futexes process_rows processes signal_rows signals
               spin_loops trap_signal)
@@ -33,11 +33,11 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   add_sources(linux linux/memory core_file memory_map memory_rows semaphores shared_segments)
   add_sources(linux linux/descriptors copies descriptor_copies descriptor_rows descriptors held_files io_waits
               polling streams transfer_call transfers)
-  add_sources(linux linux/files async_io disk_calls file_attributes file_locks file_names file_rows file_status
+  add_sources(linux linux/files async_io container_paths disk_calls file_attributes file_locks file_names file_rows file_status
               file_watches files listings mapped_writes named_pipes paths)
   add_sources(linux linux/sockets datagrams interfaces local_sockets socket_addresses socket_options socket_refusal
               socket_rows socket_tables sockets)
-  add_sources(linux linux/machine machine machine_rows proc_files resource_limits scheduling system_files)
+  add_sources(linux linux/machine machine machine_rows proc_files resource_limits scheduling system_files user_ids)
   add_sources(linux linux/code call_stacks code_file code_points cpuid_trap decoder elf_file frame_rules function_names
               instructions loader random_sites relocation source_lines)
   add_sources(linux linux/holds address_space breakpoints drawn_holds function_coverage hold_plan listed_holds
@@ -76,18 +76,19 @@ add_custom_command(OUTPUT ${voidstar_source} VERBATIM
 pawl_library(pawl_sim_embedded ${embedded_source} ${voidstar_source})
 
 # What each step of a host passes through.
-add_sources(hosts host antithesis gap_list host host_machine host_record running_command templates thread_choices)
+add_sources(hosts host antithesis container_root gap_list host host_machine host_record running_command templates thread_choices)
 pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor)
 
-add_sources(rest host disk_cache preparation real_inputs)
+add_sources(rest host disk_cache file_copies preparation real_inputs)
+add_sources(rest containers compose_file container_setup image_files image_store test_templates)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest properties evaluation property_schedule)
 add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites http_calls
             leader_watch loss_log member_watch own_limits property_host property_results request_sites run_holds
-            run_results run_style server_guide service_watch site_nemesis site_table strike_log system traffic
-            workload_run)
-add_sources(rest cli cluster_reader command command_line consistency_models flags host_directories init_verb
-            node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
+            run_results run_style server_guide service_watch site_nemesis site_table strike_log system test_commands
+            test_composer traffic workload_run)
+add_sources(rest cli cluster_reader command command_line compose_servers consistency_models flags host_directories
+            init_verb node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 pawl_library(pawl_sim_external ${rest}
   LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
        pawl_sim_scenario OpenSSL::Crypto)

@@ -60,8 +60,9 @@ Complaint check_external_fields(const proto::PlainScenario& scenario, const Spot
                                 const PlainWords& words) {
   const bool has_any = scenario.has_workload() || !scenario.command().empty() || scenario.has_topology() ||
                        scenario.has_consistency_models() || scenario.has_cpus() || scenario.has_file_system();
-  const bool has_servers = !scenario.server().empty() || scenario.has_setup() || !scenario.driver().empty() ||
-                           scenario.has_check() || !scenario.action().empty() || scenario.has_start_time() ||
+  const bool has_servers = !scenario.server().empty() || !scenario.compose().empty() ||
+                           scenario.has_setup() || !scenario.driver().empty() || scenario.has_check() ||
+                           !scenario.action().empty() || scenario.has_start_time() ||
                            scenario.has_all_faults() || scenario.has_mix();
   if (has_servers && !words.has_servers)
     return complaint_at(top, "title", -1,

@@ -74,7 +74,7 @@ std::string check_points(const proto::Fault& fault, MessageTypes types) {
 
 bool has_server_block(const pb::Message& message) {
   const auto* const scenario = dynamic_cast<const proto::PlainScenario*>(&message);
-  return scenario != nullptr && !scenario->server().empty();
+  return scenario != nullptr && (!scenario->server().empty() || !scenario->compose().empty());
 }
 
 class Numbers {

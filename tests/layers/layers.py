@@ -56,10 +56,10 @@ SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world",
              "isolation", "evidence", "cli", "workload")
 
 # The folders of sim/external, from the bottom up. Each may include those before it.
-EXTERNAL_STACK = ("base", "disk", "net", "requests", "linux", "host", "workloads", "clients", "maelstrom",
-                  "properties", "run", "cli")
+EXTERNAL_STACK = ("base", "disk", "net", "requests", "linux", "host", "containers", "workloads", "clients",
+                  "maelstrom", "properties", "run", "cli")
 # The headers of sim/external/linux that the folders above it may include.
-LINUX_INTERFACE = ("process.h", "host_holds.h", "host_ipc.h", "site_call.h")
+LINUX_INTERFACE = ("process.h", "container.h", "host_holds.h", "host_ipc.h", "site_call.h")
 # A folder of sim/external with more modules has more than one job.
 EXTERNAL_MODULES_MAX = 30
 
@@ -88,7 +88,7 @@ LAYERS = {
     ),
     "sim/external": Layer(
         pawl=("core/base", "sim", "checker"),
-        headers=("boost/beast/http/", "openssl/pem.h") + PROTOBUF + FMT + JSON,
+        headers=("boost/beast/http/", "openssl/") + PROTOBUF + FMT + JSON,
         libraries=FMT_LIB + JSON_LIB
         + (r"Boost::headers", r"OpenSSL::Crypto", r"PkgConfig::seccomp", r"PkgConfig::capstone", r"PkgConfig::libdw"),
         system=True,

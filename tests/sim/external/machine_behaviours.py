@@ -208,7 +208,7 @@ def hints():
     file = os.open("hinted", os.O_RDWR | os.O_CREAT)
     results = {*(call(MADVISE, address, 4096, advice) for advice in (8, 14, 15, 20, 21)),
                *(call(number, address, 4096, 0) for number in (149, 325, 150)), call(151, 2), call(152),
-               *(call(PRCTL, option, 0, 0, 0, 0) for option in (4, 0x59616d61, 29, 41, 42, 0x53564d41)),
+               *(call(PRCTL, option, 0, 0, 0, 0) for option in (4, 0x59616d61, 24, 27, 29, 41, 42, 47, 0x53564d41)),
                call(72, file, 1036, struct.pack("Q", 2)), call(314, 0, struct.pack("II40x", 48, 3), 0),
                call(251, 1, 0, 3 << 13), call(252, 1, 0)}
     return results, page[0], call(PRCTL, 3)
