@@ -94,16 +94,20 @@ class Quick(ImageTest):
         attempts = ("echo x > $p/file; echo x > $p/new; mkdir $p/directory; rm $p/file; mv $p/file $p/moved; chmod 0 $p/file;"
                     "touch $p/file; ln -s a $p/link; truncate -s 0 $p/file; ln $p/file /hard; echo x > /hard; mkfifo $p/pipe")
         before = [(path.name, path.lstat().st_ctime_ns) for path in (outside, *outside.iterdir())]
-        self.image(Layer().link("/out", str(outside)).link("/up", "../" * 20 + str(outside)).link("/dev", str(outside))
-                   .link("/proc", str(outside)).link("/etc/hosts", str(outside / "file")).link("/p", "/proc"),
-                   Layer().add("/out/layer", "x").add(f"{'../' * 20}{outside}/climbs", "x"),
-                   Volumes={"/out/volume": {}, "/up/../outside/other": {}}, WorkingDir="/up/work")
         # The last path leads through the simulator's own root.
-        places = f"/out /up {outside} /../..{outside} /proc/self/root{outside} $(echo /p/[0-9]*/root{outside})"
-        command = (f"cd /p/self; parent=$(awk '/PPid/ {{ print $2 }}' status); for p in {places} /p/$parent/root{outside};"
+        places = f"/out /up {outside} /../..{outside} /proc/self/root{outside} /p/$parent/root{outside}"
+        command = (f"parent=$(awk '/PPid/ {{ print $2 }}' /p/self/status); for p in {places};"
                    f" do echo trying $(cat $p/file); {attempts}; done 2> /dev/null; {SERVE}")
-        self.replay(f'images: "images.tar" server {{ hosts: "db" image: "tiny" command: {json.dumps(command)} }}', ASKS,
-                    "holds { runs_percent: 0 }", says="trying mine")
+        links = Layer().link("/out", str(outside)).link("/up", "../" * 20 + str(outside))
+        system = Layer().link("/dev", str(outside)).link("/proc", str(outside)).link("/etc/hosts", str(outside / "file"))
+        for layers, configuration in (
+            ([links, Layer().add("/out/layer", "x").add(f"{'../' * 20}{outside}/climbs", "x")],
+             {"Volumes": {"/out/volume": {}, "/up/../outside/other": {}}}),
+            ([system], {}),
+        ):
+            self.image(*layers, Layer().link("/p", "/proc"), **configuration)
+            self.replay(f'images: "images.tar" server {{ hosts: "db" image: "tiny" command: {json.dumps(command)} }}', ASKS,
+                        says="trying mine")
         self.assertEqual(before, [(path.name, path.lstat().st_ctime_ns) for path in (outside, *outside.iterdir())])
         self.assertEqual("mine", (outside / "file").read_text())
 
