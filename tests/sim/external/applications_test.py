@@ -50,7 +50,8 @@ class Applications(SimTest):
                 with self.subTest(mistake):
                     self.scenario(name, mistake)
                     before = cpu_seconds()
-                    output = self.sim(f"run s.textproto --runs 100 --stop {FLAGS}", code=1, says=f'"{broken}" is broken')
+                    output = self.sim(f"run s.textproto --runs 100 --stop {FLAGS}", code=1,
+                                      says=f'"{broken}" is broken')
                     print(mistake, re.search(r"seed \d+", output)[0], f"{cpu_seconds() - before:.0f} s", flush=True)
 
     def test_no_twin_is_accused(self):

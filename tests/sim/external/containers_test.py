@@ -63,7 +63,7 @@ class ImageTest(ServerTest):
 
 class Quick(ImageTest):
     def test_an_image_runs_as_in_docker_through_power_cuts(self):
-        script = f"""#!/bin/sh
+        script = """#!/bin/sh
             trap 'echo stopped; exit' USR1
             echo $@ $V $HOME $PWD $(id) $(hostname) $(stat -c '%n %u %a' /state /state/seed /etc/own) $(ls /etc/gone)
             for place in /state /tmp /dev/shm; do echo >> $place/starts; sync; done
@@ -75,39 +75,44 @@ class Quick(ImageTest):
                    Layer().add("/etc/.wh.gone", "").add("/bin/start", script).add("/state", mode=0o700, owner=70)
                    .add("/state/seed", "", 0o600, 70),
                    Entrypoint=["start", "a"], Cmd=["b"], Env=["PATH=/bin", "V=v"], User="app", WorkingDir="/work",
-                   Volumes={"/state": {}}, StopSignal="SIGUSR1", Healthcheck={"Test": ["CMD-SHELL", "echo healthy; test -e /tmp/up"]})
+                   Volumes={"/state": {}}, StopSignal="SIGUSR1",
+                   Healthcheck={"Test": ["CMD-SHELL", "echo healthy; test -e /tmp/up"]})
         trace = self.replay('images: "images.tar" server { hosts: "db" image: "tiny" }', ASKS,
-                            'action { host: "db" at_ms: 0 } action { host: "db" at_ms: 2000 command: "rm /state/unsynced; sync" }',
-                            'fault { kind: CRASH aim: NOW every_ms { min: 3000 max: 3000 } lasts_ms { min: 9 max: 9 } }',
+                            'action { host: "db" at_ms: 0 }',
+                            'action { host: "db" at_ms: 2000 command: "rm /state/unsynced; sync" }',
+                            'fault { kind: CRASH aim: NOW every_ms { min: 3000 max: 3000 }'
+                            ' lasts_ms { min: 9 max: 9 } }',
                             faults_ms=4000, says="readiness check: healthy")
         logs = self.logs(trace)
         self.assertIn("a b v /home/app /work uid=70(app) gid=70(app) groups=70(app) db /state 70 700 /state/seed 70 600"
                       " /etc/own 9 640", logs)
-        self.assertEqual(["starts 1 1 1", "unsynced 70:70 70:70", "stopped", "starts 2 2 1", "unsynced kept 5:6 5:6", "stopped",
-                          "starts 3 3 1", "unsynced 5:6 5:6", "starts 4 4 1", "unsynced 5:6 5:6"],
+        self.assertEqual(["starts 1 1 1", "unsynced 70:70 70:70", "stopped", "starts 2 2 1", "unsynced kept 5:6 5:6",
+                          "stopped", "starts 3 3 1", "unsynced 5:6 5:6", "starts 4 4 1", "unsynced 5:6 5:6"],
                          [line for line in logs if re.match("starts|unsynced|stopped", line)])
 
     def test_a_host_changes_nothing_outside(self):
         outside = self.directory / "outside"
         outside.mkdir()
         (outside / "file").write_text("mine")
-        attempts = ("echo x > $p/file; echo x > $p/new; mkdir $p/directory; rm $p/file; mv $p/file $p/moved; chmod 0 $p/file;"
-                    "touch $p/file; ln -s a $p/link; truncate -s 0 $p/file; ln $p/file /hard; echo x > /hard; mkfifo $p/pipe")
+        attempts = ("echo x > $p/file; echo x > $p/new; mkdir $p/directory; rm $p/file; mv $p/file $p/moved;"
+                    "chmod 0 $p/file; touch $p/file; ln -s a $p/link; truncate -s 0 $p/file;"
+                    "ln $p/file /hard; echo x > /hard; mkfifo $p/pipe")
         before = [(path.name, path.lstat().st_ctime_ns) for path in (outside, *outside.iterdir())]
         # The last path leads through the simulator's own root.
         places = f"/out /up {outside} /../..{outside} /proc/self/root{outside} /p/$parent/root{outside}"
         command = (f"parent=$(awk '/PPid/ {{ print $2 }}' /p/self/status); for p in {places};"
                    f" do echo trying $(cat $p/file); {attempts}; done 2> /dev/null; {SERVE}")
         links = Layer().link("/out", str(outside)).link("/up", "../" * 20 + str(outside))
-        system = Layer().link("/dev", str(outside)).link("/proc", str(outside)).link("/etc/hosts", str(outside / "file"))
+        system = Layer().link("/dev", str(outside)).link("/proc", str(outside))
+        system.link("/etc/hosts", str(outside / "file"))
         for layers, configuration in (
             ([links, Layer().add("/out/layer", "x").add(f"{'../' * 20}{outside}/climbs", "x")],
              {"Volumes": {"/out/volume": {}, "/up/../outside/other": {}}}),
             ([system], {}),
         ):
             self.image(*layers, Layer().link("/p", "/proc"), **configuration)
-            self.replay(f'images: "images.tar" server {{ hosts: "db" image: "tiny" command: {json.dumps(command)} }}', ASKS,
-                        says="trying mine")
+            self.replay(f'images: "images.tar" server {{ hosts: "db" image: "tiny" command: {json.dumps(command)} }}',
+                        ASKS, says="trying mine")
         self.assertEqual(before, [(path.name, path.lstat().st_ctime_ns) for path in (outside, *outside.iterdir())])
         self.assertEqual("mine", (outside / "file").read_text())
 
@@ -136,7 +141,7 @@ class Sources(ImageTest):
         self.run_image("tiny:latest")
         for engine in "podman", "docker":
             self.image(archive="stored.tar", Env=[f"FROM={engine}"])
-            self.tool(engine, f'#!/bin/sh\nif [ $1 = save ]; then cp {self.directory}/stored.tar "$3"; else echo {engine}; fi\n')
+            self.tool(engine, f'#!/bin/sh\nif [ $1 = save ]; then cp stored.tar "$3"; else echo {engine}; fi\n')
             self.run_image("stored", says=f"saving stored from {engine}")
             self.assertNotIn("saving", self.run_image("stored"))
 
@@ -155,8 +160,8 @@ class Sources(ImageTest):
         self.image()
         self.run_image("./images.tar")
         forbid = f"echo 0 > /proc/sys/user/max_user_namespaces; exec {SIM} run s.textproto"
-        done = subprocess.run(["unshare", "-Ur", "sh", "-c", forbid], cwd=self.directory, env=self.environment, text=True,
-                              capture_output=True)
+        done = subprocess.run(["unshare", "-Ur", "sh", "-c", forbid], cwd=self.directory, env=self.environment,
+                              text=True, capture_output=True)
         self.assertEqual(65, done.returncode)
         self.assertIn("user.max_user_namespaces", done.stderr)
 
@@ -188,22 +193,29 @@ class Compose(ComposeTest):
         own = {"entrypoint": []}
         trace = self.compose({
             "db": own | shell(script) | {
-                "environment": {"C": "$$C"}, "env_file": "e.env", "user": "app", "group_add": ["12"], "working_dir": "/tmp",
-                "hostname": "inside", "ulimits": {"nofile": 99}, "secrets": ["s"], "configs": ["c"], "read_only": True,
-                "volumes": ["./site:/site", "/site/inner", "./site:/ro:ro", "named:/seeded"], "tmpfs": "/memory",
-                "depends_on": {"job": {"condition": "service_completed_successfully"}, "web": {"condition": "service_healthy"}},
-                "ports": ["8080:80"], "links": ["fixed:linked"], "cap_drop": ["ALL"], "security_opt": ["no-new-privileges:true"]},
+                "environment": {"C": "$$C"}, "env_file": "e.env", "user": "app", "group_add": ["12"],
+                "working_dir": "/tmp", "hostname": "inside", "ulimits": {"nofile": 99}, "secrets": ["s"],
+                "configs": ["c"], "read_only": True, "tmpfs": "/memory",
+                "volumes": ["./site:/site", "/site/inner", "./site:/ro:ro", "named:/seeded"],
+                "depends_on": {"job": {"condition": "service_completed_successfully"},
+                               "web": {"condition": "service_healthy"}},
+                "ports": ["8080:80"], "links": ["fixed:linked"], "cap_drop": ["ALL"],
+                "security_opt": ["no-new-privileges:true"]},
             "job": own | shell("sleep 7; echo done"),
-            "web": own | shell(f"sleep 1; {SERVE}") | {"deploy": {"replicas": 2}, "healthcheck": {"test": "wget -qO- localhost/etc/group"}},
+            "web": own | shell(f"sleep 1; {SERVE}") | {
+                "deploy": {"replicas": 2}, "healthcheck": {"test": "wget -qO- localhost/etc/group"}},
             "fixed": own | shell("exec httpd -f -p 10.20.20.5:80 -h /") | {
-                "container_name": "named", "networks": {"default": {"aliases": ["alias"], "ipv4_address": "10.20.20.5"}}},
+                "container_name": "named",
+                "networks": {"default": {"aliases": ["alias"], "ipv4_address": "10.20.20.5"}}},
             "apart": own | shell("sleep 999") | {"networks": ["other"]}},
             'driver { command: "curl -sf localhost:8080/site/page && getent hosts apart" }',
-            volumes={"named": {}}, networks={"other": {}}, secrets={"s": {"file": "secret"}}, configs={"c": {"content": "given"}})
+            volumes={"named": {}}, networks={"other": {}}, secrets={"s": {"file": "secret"}},
+            configs={"c": {"content": "given"}})
         self.assertRegex(trace, r"(?s)job log: done.*db runs: ")
         self.assertEqual(["variables image file $C none 70 70 12 /tmp inside 99", "files hiddengivenboundinside image",
                           *(f"writable {place}" for place in ("/site", "/site/inner", "/memory", "/seeded")),
-                          *(f"resolves {name}" for name in ("job", "alias", "linked", "named", "web")), "replicas 2 fixed"],
+                          *(f"resolves {name}" for name in ("job", "alias", "linked", "named", "web")),
+                          "replicas 2 fixed"],
                          [line for line in self.logs(trace) if "Read-only" not in line])
         self.assertEqual(["link", "page"], sorted(path.name for path in (self.directory / "site").iterdir()))
 
@@ -212,10 +224,12 @@ class Compose(ComposeTest):
         for name, service, code, says in (
             ("a failure", shell("sleep 6; exit 1"), 1, "other exited with status 1"),
             ("a finished job", shell("sleep 6"), 0, "run passed"),
-            ("a server that ends", shell("timeout 2 httpd -f; true") | {"ports": ["81:80"]}, 1, "other exited with status 0"),
-            ("a restart", shell("echo start $PAWL_START; [ $PAWL_START = 5 ] && sleep 99") | {"restart": "always"}, 0,
-             r"1\.5\d+ other log: start 5"),
-            ("too many restarts", shell("echo start $PAWL_START; false") | {"restart": "on-failure:2"}, 1, "printed: .*start 3\n"),
+            ("a server that ends", shell("timeout 2 httpd -f; true") | {"ports": ["81:80"]}, 1,
+             "other exited with status 0"),
+            ("a restart", shell("echo start $PAWL_START; [ $PAWL_START = 5 ] && sleep 99") | {"restart": "always"},
+             0, r"1\.5\d+ other log: start 5"),
+            ("too many restarts", shell("echo start $PAWL_START; false") | {"restart": "on-failure:2"}, 1,
+             "printed: .*start 3\n"),
             ("a bad health check", shell(SERVE) | {"healthcheck": {"test": "echo refused; false"}}, 1,
              "other did not become ready.*its readiness check printed: refused"),
             ("a missing program", {"command": ["absent"]}, 65, "cannot run absent"),
@@ -223,12 +237,13 @@ class Compose(ComposeTest):
         ):
             with self.subTest(name):
                 self.compose({"db": shell(SERVE), "other": service}, ASKS, code=code, says=says, faults_ms=3000)
-        self.compose({"db": shell(f"trap '' TERM; {SERVE}") | {"stop_grace_period": "1.5s"}}, ASKS, 'action { host: "db" }',
-                     says=r"1\.[56]\d+ db is killed, because it has ignored its stop signal")
+        self.compose({"db": shell(f"trap '' TERM; {SERVE}") | {"stop_grace_period": "1.5s"}}, ASKS,
+                     'action { host: "db" }', says=r"1\.[56]\d+ db is killed, because it has ignored its stop signal")
 
     def test_refusals(self):
         self.image()
-        for service, says in (({"network_mode": "host"}, "`network_mode` of db"), ({"privileged": True}, "`privileged` of db"),
+        for service, says in (({"network_mode": "host"}, "`network_mode` of db"),
+                              ({"privileged": True}, "`privileged` of db"),
                               ({"cap_add": ["NET_ADMIN"], "tty": True}, r"`cap_add` of db \(NET_ADMIN\), `tty` of db"),
                               ({"volumes": ["/run/a.sock:/a.sock"]}, "a.sock is a socket"),
                               ({"volumes": ["own:/v"], "scale": 2}, "`volumes` of db-1 and db-2"),
@@ -254,10 +269,11 @@ class Antithesis(ComposeTest):
 
     def test_commands_follow_the_rules(self):
         def driver(kind, condition):
-            return (f"set -e; test -e /first; {condition}; touch /running/{kind}-$$ /ran-{kind}; wget -T 1 -qO /dev/null db/etc/group"
-                    f" || true; sleep 1; rm /running/{kind}-$$")
+            return (f"set -e; test -e /first; {condition}; touch /running/{kind}-$$ /ran-{kind};"
+                    f" wget -T 1 -qO /dev/null db/etc/group || true; sleep 1; rm /running/{kind}-$$")
         commands = {"first_a": "set -e; test -e /complete -a ! -e /first; sleep 2; mkdir /first /running",
-                    "parallel_driver_a": driver("parallel", "test -z \"$(ls /running | grep -v parallel)\" -a ! -e /ran-singleton"),
+                    "parallel_driver_a": driver(
+                        "parallel", "test -z \"$(ls /running | grep -v parallel)\" -a ! -e /ran-singleton"),
                     "serial_driver_a": driver("serial", "test -z \"$(ls /running)\" -a ! -e /ran-singleton"),
                     "singleton_driver_a": driver("singleton", "test -z \"$(ls / | grep ran-)\""),
                     "anytime_a": "test -e /first", "helper_a": "false",
@@ -301,7 +317,8 @@ class Applications(ImageTest):
         self.sim("run compose.textproto", says=CLEAN, **user)
         own = re.search(r"(?s)```textproto\n(.*?)```", (ROOT / "docs/simulator/compose-tutorial.md").read_text())[1]
         scenario.write_text(re.sub(r"(?m)^driver .*", own, written))
-        output = self.sim("run compose.textproto --runs 50 --stop", code=1, says='"no order is charged twice" is broken', **user)
+        output = self.sim("run compose.textproto --runs 50 --stop", code=1,
+                          says='"no order is charged twice" is broken', **user)
         verdict, replay = re.search(r"(VIOLATION.*)\n  replay: \S+ (.*)", output).groups()
         self.sim(f"{replay} --quiet --no-evidence", code=1, says=re.escape(verdict), **user)
         web.write_text(web.read_text().replace("charges (id text)", "charges (id text primary key)"))
@@ -310,11 +327,13 @@ class Applications(ImageTest):
     def test_the_compose_file_of_pawld(self):
         file = (ROOT / "real/deploy/Containerfile").read_text()
         keys = dict(re.findall(r"(?m)^([A-Z]+) (.*)", file))
-        layer = Layer().add_packages("dash", "curl").add_user("pawl", 7420, keys["VOLUME"]).add(keys["VOLUME"], None, 0o700, 7420)
+        layer = Layer().add_packages("dash", "curl").add_user("pawl", 7420, keys["VOLUME"])
+        layer.add(keys["VOLUME"], None, 0o700, 7420)
         pawld = pathlib.Path(SIM).with_name("pawld")
         libraries = re.findall(r"=> (/\S+)", subprocess.run(["ldd", pawld], capture_output=True, text=True).stdout)
-        for path, real in {"/usr/bin/pawld": pawld, **{f"/usr/lib/{os.path.basename(each)}": each for each in libraries}}.items():
-            layer.add(path, pathlib.Path(real).read_bytes())
+        layer.add("/usr/bin/pawld", pawld.read_bytes())
+        for library in map(pathlib.Path, libraries):
+            layer.add(f"/usr/lib/{library.name}", library.read_bytes())
         compose = ROOT / "real/deploy/compose.yaml"
         save(self.directory / "images.tar", {re.search("image: (.*)", compose.read_text())[1]: ([layer], {
             "User": keys["USER"], "WorkingDir": keys["WORKDIR"], "Volumes": {keys["VOLUME"]: {}},
@@ -323,7 +342,8 @@ class Applications(ImageTest):
         with open(self.directory / "compose.textproto", "a") as scenario:
             scenario.write('images: "images.tar"\n')
         self.environment["PYTHONPATH"] = str(ROOT / "real/clients/python")
-        self.sim("run compose.textproto --runs 10 --step-timeout 60", says=r"(?s) 10 runs," + CLEAN + r".*checked [1-9]\d+ calls")
+        self.sim("run compose.textproto --runs 10 --step-timeout 60",
+                 says=r"(?s) 10 runs," + CLEAN + r".*checked [1-9]\d+ calls")
 
 
 if __name__ == "__main__":

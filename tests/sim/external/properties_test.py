@@ -91,7 +91,7 @@ import http.server
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         status = self.rfile.read(int(self.headers['Content-Length']))
-        self.wfile.write(b'HTTP/1.0 %s X\\r\\nLocation: /a\\r\\n\\r\\norder-%s' % (status, status) if int(status) else b'')
+        if int(status): self.wfile.write(b'HTTP/1.0 %s X\\r\\nLocation: /a\\r\\n\\r\\norder-%s' % (status, status))
 http.server.HTTPServer(('', 80), Handler).serve_forever()""")
         asks = block("driver", "for status in 201 409 503 0; do curl -s -H 'Key: k' -d $status db/orders; done; true")
         shows = stated("P", "eventually", "within_ms: 1",
@@ -141,13 +141,13 @@ class Queries(ServerTest):
     def check_queries(self, name, database, truth):
         text = re.sub(r"(?m)^(span|fault|all_faults:) .*\n", "",
                       (EXAMPLES / f"servers/popular/{name}.textproto").read_text())
-        text = re.sub(r"(?m)^driver .*", f'driver {{ workload: "set" client: "{name}" }}'.replace("postgresql", "postgres"),
-                      text)
+        client = name.replace("postgresql", "postgres")
+        text = re.sub(r"(?m)^driver .*", f'driver {{ workload: "set" client: "{client}" }}', text)
         rows = {
             "no rows": ("always", "select 1 from pawl_items where v like '%!%';", "held"),
             "rows": ("always", "select 0 as zero, 'a' as letter from pawl_items", "FAILED"),
-            "told": ("always", "select body from pawl_calls where request = 'add' and outcome = 'ok' and body like '%-%'"
-                               " and body not in (select v from pawl_items) -- all are there", "held"),
+            "told": ("always", "select body from pawl_calls where request = 'add' and outcome = 'ok'"
+                               " and body like '%-%' and body not in (select v from pawl_items) -- all there", "held"),
             "some are told": ("sometimes", "select 1 from pawl_calls where outcome = 'ok' and at_ms > 0", "held"),
             "a count of 0": ("sometimes", "select count(*) from pawl_items where v = ''", "not reached"),
             "a sum of 0": ("sometimes", "select sum(0.0) from pawl_items", "not reached"),

@@ -158,10 +158,10 @@ class Quick(Requests):
                  says=f"2 runs for 1 sites\n.*{CLEAN}")
 
     def test_a_saved_failure_keeps_its_meaning(self):
-        kills = 'fault { kind: KILL_PROCESS hosts: "worker" every_ms { min: 300 max: 900 } lasts_ms { min: 10 max: 50 } }'
+        kills = 'fault { kind: KILL_PROCESS hosts: "worker" every_ms { min: 300 max: 900 } lasts_ms { min: 9 max: 50 }}'
         self.ledger("marks-last", kills, "holds { runs_percent: 0 }", faults_ms=2000)
         scenario = self.directory / "s.textproto"
-        scenario.write_text(scenario.read_text().replace("exec perl ledger.pl worker", "GAP=0.1 exec perl ledger.pl worker"))
+        scenario.write_text(re.sub("exec perl ledger.pl worker", r"GAP=0.1 \g<0>", scenario.read_text()))
         seed = re.search(r"VIOLATION seed (\d+)", self.sim(f"run s.textproto --runs 20 --stop {QUICKLY}", (), 1))[1]
         self.sim(f"minimize s.textproto --seed {seed} --seconds 1 --no-evidence --save saved.textproto", (), 1)
         saved = (self.directory / "saved.textproto").read_text()

@@ -96,7 +96,7 @@ class Etcd(Client):
         self.line()
         headers = dict(line.replace(b" ", b"").partition(b":")[::2] for line in iter(self.line, b""))
         if b"content-length" in headers:
-            return self.responses.read(int(headers[b"content-length"]))
+            return bytes(self.responses.read(int(headers[b"content-length"])))
         chunks = []
         while size := int(self.line(), 16):
             chunks.append(self.responses.read(size + 2)[:size])

@@ -42,7 +42,7 @@ class Node:
     def __init__(self, host: str, port: int) -> None:
         # A name that is no bytes would load the tables of Unicode.
         self.socket = socket.create_connection((host.encode(), port))  # type: ignore[arg-type]
-        self.replies = self.socket.makefile("rb", 1 << 16)
+        self.replies: Any = self.socket.makefile("rb", 1 << 16)
         try:
             self("PING")
         except BaseException:

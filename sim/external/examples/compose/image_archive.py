@@ -11,7 +11,7 @@ import tarfile
 from typing import Any, Iterator
 
 # Packages and files that no server here reads.
-UNUSED_PACKAGES = re.compile(r"libllvm|libz3|perl|debconf|dpkg|locales|tzdata|adduser|passwd|ssl-cert|postgresql-common")
+UNUSED_PACKAGES = re.compile(r"libllvm|libz3|perl|debconf|dpkg|locales|tzdata|adduser|passwd|ssl-|postgresql-common")
 UNUSED_FILES = re.compile(r"/usr/share/(doc|man|locale|info|lintian)/|.*/bitcode/")
 
 

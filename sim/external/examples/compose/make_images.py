@@ -31,7 +31,8 @@ worker.add("/lib/ld-musl-x86_64.so.1", pathlib.Path("/lib/ld-musl-x86_64.so.1").
 
 save("images.tar", {
     "shop-db": ([base, db], {"Entrypoint": ["entrypoint"], "Cmd": ["postgres", "-h", "*"], "Volumes": {PGDATA: {}},
-                             "Env": [f"PATH={programs}:/usr/local/bin:/usr/bin", f"PGDATA={PGDATA}"], "StopSignal": "SIGINT"}),
+                             "Env": [f"PATH={programs}:/usr/local/bin:/usr/bin", f"PGDATA={PGDATA}"],
+                             "StopSignal": "SIGINT"}),
     "shop-queue": ([base, queue], {"Entrypoint": ["entrypoint"], "Cmd": ["redis-server", "--protected-mode", "no"],
                                    "Volumes": {"/data": {}}, "WorkingDir": "/data"}),
     "shop-web": ([web], {"Entrypoint": ["python3", "web.py"], "User": "shop", "WorkingDir": "/app"}),

@@ -7,15 +7,16 @@ import secrets
 import sys
 
 import psycopg2  # type: ignore
-import redis
+import redis  # type: ignore
 
 password = pathlib.Path("/run/secrets/db-password").read_text()
 queue = redis.Redis("queue", socket_connect_timeout=2, socket_timeout=2)
 
 
 def execute(statement: str, *arguments: str) -> None:
-    with contextlib.closing(psycopg2.connect(host="db", user="postgres", password=password, connect_timeout=2,
-                                             tcp_user_timeout=5000, keepalives_idle=2, keepalives_interval=1)) as database:
+    database = psycopg2.connect(host="db", user="postgres", password=password, connect_timeout=2,
+                                tcp_user_timeout=5000, keepalives_idle=2, keepalives_interval=1)
+    with contextlib.closing(database):
         database.autocommit = True
         database.cursor().execute(statement, arguments)
 

@@ -20,7 +20,7 @@ class Provider(http.server.BaseHTTPRequestHandler):
         self.reply(201, f"charged {order}")
 
     def do_GET(self) -> None:
-        self.reply(200, "".join(f"{order} was charged {count} times\n" for order, count in charges.items() if count > 1))
+        self.reply(200, "".join(f"{order} was charged {n} times\n" for order, n in charges.items() if n > 1))
 
 
 http.server.ThreadingHTTPServer(("", 8000), Provider).serve_forever()

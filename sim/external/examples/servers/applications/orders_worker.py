@@ -6,7 +6,7 @@ import threading
 import time
 
 import psycopg2  # type: ignore
-import redis
+import redis  # type: ignore
 import rq  # type: ignore
 
 from orders_app import MISTAKE, transaction

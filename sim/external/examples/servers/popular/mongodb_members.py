@@ -27,4 +27,7 @@ def replace(old: str, new: str) -> None:
             admin.command("replSetReconfig", {**config, "version": config["version"] + 1, "members": members})
 
 
-(initiate if sys.argv[1] == "initiate" else replace)(*sys.argv[2:])
+if sys.argv[1] == "initiate":
+    initiate(*sys.argv[2:])
+else:
+    replace(*sys.argv[2:])
