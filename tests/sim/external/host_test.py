@@ -50,6 +50,11 @@ class Host(SimTest):
                      rf'udp +UNCONN .*:53 .*"perl",pid={pid},fd=4\)\) *'):
             self.assertRegex(trace, f"readiness check: {line}\n")
 
+    def test_a_process_has_started_when_the_clock_says(self):
+        check = """sleep 3; sh -c 'echo age $(($(date +%s) - $(date +%s -d "$(ps -o lstart= $$)")))'; true"""
+        trace = self.replay(f"exec {LISTENER}", f"ready {{ command: {json.dumps(check)} }}")
+        self.assertRegex(trace, "readiness check: age [01]\n")
+
 
 if __name__ == "__main__":
     main()
