@@ -35,7 +35,7 @@ def busybox():
     for name in subprocess.check_output(["/bin/busybox", "--list"], text=True).split():
         if name != "busybox":
             layer.link(f"/bin/{name}", "busybox")
-    return layer.add("/tmp", mode=0o1777).add_user("app", 70, "/home/app")
+    return layer.add("/tmp", mode=0o1777).add_user("app", 70, "/srv/app")
 
 
 class ImageTest(ServerTest):
@@ -84,7 +84,7 @@ class Quick(ImageTest):
                             ' lasts_ms { min: 9 max: 9 } }',
                             faults_ms=4000, says="readiness check: healthy")
         logs = self.logs(trace)
-        self.assertIn("a b v /home/app /work uid=70(app) gid=70(app) groups=70(app) db /state 70 700 /state/seed 70 600"
+        self.assertIn("a b v /srv/app /work uid=70(app) gid=70(app) groups=70(app) db /state 70 700 /state/seed 70 600"
                       " /etc/own 9 640", logs)
         self.assertEqual(["starts 1 1 1", "unsynced 70:70 70:70", "stopped", "starts 2 2 1", "unsynced kept 5:6 5:6",
                           "stopped", "starts 3 3 1", "unsynced 5:6 5:6", "starts 4 4 1", "unsynced 5:6 5:6"],
