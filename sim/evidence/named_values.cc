@@ -40,21 +40,25 @@ bool is_usual_host(std::string_view word) {
   return (word.front() == 'c' || word.front() == 'n') && word.size() <= 3 && is_digit(word.back());
 }
 
-/// What a message between two hosts carries. Empty for another line of a trace.
+/// What a message between two hosts carries. Empty for another line of a trace, for the query of a
+/// property, and for a list of all values.
 std::string_view payload_of(std::string_view line) {
+  constexpr std::size_t kLineSizeMax = 400;
   const std::size_t arrow = line.find(" -> ");
   const std::size_t colon = line.find(": ");
-  return arrow < colon && colon != std::string_view::npos ? line.substr(colon + 2) : std::string_view();
+  if (arrow >= colon || colon == std::string_view::npos || line.size() > kLineSizeMax) return {};
+  const std::string_view hosts = line.substr(0, colon);
+  return hosts.contains(" properties -> ") || hosts.ends_with(" -> properties") ? "" : line.substr(colon + 2);
 }
 
-bool tells_fault(std::string_view line) {
+bool tells_fault(std::string_view line, std::string_view value) {
+  if (line.contains("-reply@") && !has_value(line, value)) return false;
   const std::string_view start = line.substr(0, line.find(": "));
   return start.contains(" FAULT ") || (start.contains(" gets ") && start.contains('@'));
 }
 
 ValueTrail trail_of(std::string_view trace, const std::string& value) {
   constexpr std::size_t kLinesMax = 16;
-  constexpr std::size_t kLineSizeMax = 300;
   ValueTrail trail;
   std::vector<std::string_view> lines;
   std::size_t wanted_count = 0;
@@ -64,13 +68,12 @@ ValueTrail trail_of(std::string_view trace, const std::string& value) {
     const std::string_view line = trace.substr(at, end - at);
     const bool carries = has_value(payload_of(line), value);
     if (carries && lines.empty()) trail = {value, number, at};
-    if (carries || (!lines.empty() && tells_fault(line))) lines.push_back(line);
+    if (carries || (!lines.empty() && tells_fault(line, value))) lines.push_back(line);
     if (carries) wanted_count = lines.size();
   }
   // The first fault after its last appearance may be the reason why there is no more.
   lines.resize(std::min(lines.size(), wanted_count + 1));
-  for (const std::string_view line : lines)
-    trail.lines += valid_utf8(line.substr(0, kLineSizeMax)) + (line.size() > kLineSizeMax ? "...\n" : "\n");
+  for (const std::string_view line : lines) trail.lines += valid_utf8(line) + "\n";
   return trail;
 }
 

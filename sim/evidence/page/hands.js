@@ -57,12 +57,10 @@ function showCounterexample(core) {
 }
 /// The first requests with the value that the violation names, and their faults.
 function showValue() {
-  const near = carriers.slice(0, 12), struck = faultsOfValue();
   $('search').value = data.named; view.query = data.named.toLowerCase();
   setCone(false); countHits();
-  const from = Math.min(near[0].at, ...struck.map(it => it.at)), last = Math.max(near[0].at, ...struck.map(it => it.at));
-  const to = Math.max(last + 2e3, ...carriers.filter(it => it.at <= last).concat(carriers.filter(it => it.at > last).slice(0, 8)).map(it => it.end));
-  show(from, to, .04, .12);
+  const times = [carriers[0].at, ...valueFaults.map(it => it.at)], last = Math.max(...times), later = carriers.filter(it => it.at > last).slice(0, 12);
+  show(Math.min(...times), Math.max(last + 2e3, ...later.map(it => it.end)), .04, .12);
   select(null, false); goTo(stopAt(last));
 }
 function step(by) { const i = listed.indexOf(view.selected), next = listed[i < 0 ? (by > 0 ? 0 : listed.length - 1) : i + by]; if (next) select(next, true); }
@@ -70,7 +68,7 @@ function nextHit() {
   const from = view.selected ? all.indexOf(view.selected) : NONE;
   for (let n = 1; n <= all.length; n++) { const it = all[(from + n) % all.length]; if (isHit(it)) return select(it, true); }
 }
-function countHits() { $('hits').textContent = view.query || view.only ? count(all.filter(isHit).length) + ' hits' : ''; drawSoon(); }
+function countHits() { document.body.classList.toggle('following', isFollowingValue()); $('hits').textContent = view.query || view.only ? count(all.filter(isHit).length) + ' hits' : ''; drawSoon(); }
 
 canvas.addEventListener('wheel', e => { e.preventDefault(); e.shiftKey || e.offsetY > place.calls && !e.ctrlKey && scrollMost() > 0 ? scrollCalls(view.top + e.deltaY) : zoom(Math.exp(e.deltaY * .0015), e.offsetX); }, { passive: false });
 let drag = null;

@@ -82,13 +82,16 @@ const all = [...flights, ...writes, ...moments, ...calls, ...faults, ...(badThin
 
 // The value that the violation names, such as the ID of an order, but not as a part of a longer word or number.
 const namedPattern = data.named && new RegExp('(?<![A-Za-z0-9' + (/^\d/.test(data.named) ? '.$' : '') + '])' + data.named + (data.named.endsWith('-') ? '' : '(?![A-Za-z0-9])'));
-const carriers = namedPattern ? flights.filter(it => namedPattern.test(it.text.slice(it.text.indexOf(' ', 2)))).sort(byTime) : [];
-/// The faults that the verdict names, or else the first one during the first requests with the value.
-function faultsOfValue() {
-  const named = faults.filter(it => it.text.includes(', ') && bad.detail.includes(it.text.slice(it.text.indexOf(', ') + 2)) && bad.detail.includes('At ' + (Math.floor(it.at / 1000) / 1000).toFixed(3) + ' s'));
-  const last = carriers[Math.min(carriers.length, 12) - 1];
-  return named.length ? named : faults.filter(it => !it.isHold && it.end >= carriers[0].at && it.at <= last.end + 1e5).sort(byTime).slice(0, 2);
-}
+// Lists of all values, and the queries of properties, are no part of its story.
+const tellsOfValue = it => it.text.length < 400 && who(it.node) !== 'properties' && who(it.to ?? 0) !== 'properties' && namedPattern.test(it.text.slice(it.text.indexOf(' ', 2)));
+const carriers = namedPattern ? flights.filter(tellsOfValue).sort(byTime) : [];
+/// The faults that the verdict names, or else the first ones that struck a host during its first requests with the value.
+const valueFaults = (() => {
+  if (!carriers.length) return [];
+  const named = faults.filter(it => !it.isHold && bad.detail.includes('At ' + (Math.floor(it.at / 1000) / 1000).toFixed(3) + ' s, ' + who(it.node) + ' '));
+  const isNear = fault => carriers.slice(0, 20).some(it => (!fault.node || fault.node === it.node || fault.node === it.to) && fault.at <= it.end + 1e5 && it.at <= fault.end);
+  return named.length ? named : faults.filter(it => !it.isHold && isNear(it) && (!it.text.includes('`') || namedPattern.test(it.text))).sort(byTime).slice(0, 2);
+})();
 
 // What comes in crowds is not worth its words beside a lane.
 {

@@ -33,7 +33,7 @@ const shareWords = it => it ? Math.round(it[2] / Math.max(1, it[3]) * 100) + '%'
 function fillFacts() {
   const add = (className, ...inside) => $('facts').append(element('li', className, ...inside));
   if (carriers.length) {
-    const first = carriers[0], struck = faultsOfValue();
+    const first = carriers[0], struck = valueFaults;
     add('culprit', link(data.named + ' first appears', showValue), ' at ' + ms(first.at) + ' ms: ' + short(who(first.node) + ' ' + first.text, 200));
     for (const it of struck) add('fault', link(short(it.text, 240), () => select(it, true)), ' at ' + ms(it.at) + ' ms');
     if (!struck.length) add('', 'no fault struck these requests');
@@ -165,7 +165,7 @@ function fillList() {
   });
   const box = $('list');
   box.replaceChildren(...rows);
-  const key = view.selected && listed.includes(view.selected) ? view.selected : listed.find(it => it.type === 'bad');
+  const key = view.selected && listed.includes(view.selected) ? view.selected : listed.find(it => it.type === 'bad' || isFollowingValue() && it === valueFaults[0]);
   // Not scrollIntoView: that would scroll the page, too.
   if (key) box.scrollTop = key.element.offsetTop - box.offsetTop - box.clientHeight / 2;
 }
