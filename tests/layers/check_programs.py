@@ -9,8 +9,9 @@ import re
 import subprocess
 import sys
 
-REAL_ONLY = ("rocksdb", "sqlite3", "grpc", "grpc++", "ssl", "crypto", "readline")
-FORBIDDEN = {"pawl-sim": REAL_ONLY, "pawl-check": REAL_ONLY + ("protobuf", "boost_context")}
+REAL_ONLY = ("rocksdb", "sqlite3", "grpc", "grpc++", "ssl", "readline")
+# pawl-sim needs libcrypto to read the dates of certificates and to hash files.
+FORBIDDEN = {"pawl-sim": REAL_ONLY, "pawl-check": REAL_ONLY + ("crypto", "protobuf", "boost_context")}
 
 
 def needed_libraries(program):
