@@ -93,7 +93,8 @@ class Node:
         return text.split("\r\n")[1::2]
 
     def line(self) -> bytes:
-        if not (line := self.replies.readline()).endswith(b"\r\n"):
+        line: bytes = self.replies.readline()
+        if not line.endswith(b"\r\n"):
             raise ConnectionError("the server has closed the connection")
         return line
 
