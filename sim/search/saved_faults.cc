@@ -59,6 +59,7 @@ std::vector<Trial> trials_around(ChoiceList list) {
 void name_kills_by_site(Trials& trials, Smallest& smallest) {
   RunSettings listing;
   listing.lists_sites = true;
+  listing.events_max = smallest.result.events;
   const auto kills = parse_site_faults(trials.run(trial_of(smallest.choices), listing).kills_by_site);
   if (!kills || kills->empty()) return;
   // The last kill alone is the likeliest cause, and the shortest to read.
