@@ -86,9 +86,11 @@ ValueTrail trail_in(std::string_view trace, const Violation& violation) {
 }
 
 std::vector<std::string> values_named_in(const Violation& violation) {
-  for (const std::string_view oracle :
-       {kLinearizableRule.name, kCrashRule.name, oracle::kRecovery, oracle::kCheck})
-    if (violation.oracle == oracle) return {};
+  // The numbers in other verdicts count terms, steps or tries.
+  constexpr std::array<std::string_view, 4> kNamingValues{kValidHistoryRule.name, "property", "assertion",
+                                                          "exit-status"};
+  const auto is_it = [&](std::string_view oracle) { return violation.oracle.starts_with(oracle); };
+  if (std::ranges::none_of(kNamingValues, is_it)) return {};
   const std::string_view text = own_words(violation.detail);
   std::vector<std::string> ids;
   std::vector<std::string> quoted;
