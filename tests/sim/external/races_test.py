@@ -74,7 +74,7 @@ class Quick(RaceTest):
         self.assertRegex(timeline.read_text(), r'"hold","thread \d+ for \d+ [mu]s in add_without_lock')
         # In another build the offset may lie inside an instruction.
         self.scenario("lost_update", built("unoptimised", flags="-O0"))
-        self.assertNotRegex(self.sim("run saved.textproto --holds 0"), "VIOLATION")
+        self.sim("run saved.textproto --holds 0", code=2, says=r"(?s)no longer strike \(hold\).* 0 violations")
 
     def test_a_list_of_holds_gives_the_run_of_its_seed(self):
         scenario = self.scenario("blocked_trap")
