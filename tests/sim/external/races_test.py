@@ -1,5 +1,6 @@
 """Holds between two instructions: what they find, what they must not disturb, and the report of coverage."""
 
+import itertools
 import json
 import os
 import pathlib
@@ -167,6 +168,19 @@ class Slow(RaceTest):
             subprocess.run(["go", "build", "tickets.go"], cwd=self.directory, check=True)
             self.sim("run tickets.textproto --no-evidence", code=code, says=says, one_seed=False)
         self.sim("run tickets.textproto --coverage", says=r"net/http: ")
+
+    def test_stripped_go_programs_are_held(self):
+        (self.directory / "p.go").write_text(
+            'package main\nimport "time"\nvar n int\n//go:noinline\nfunc count() { n++ }\n'
+            "func main() { for n < 2000 { count(); time.Sleep(time.Millisecond) } }\n")
+        compilers = {os.path.realpath(go) for path in os.get_exec_path() if (go := shutil.which("go", path=path))}
+        self.assertTrue(compilers)
+        for go, mode, linker in itertools.product(compilers, ("exe", "pie"), ("internal", "external")):
+            with self.subTest(go=go, mode=mode, linker=linker):
+                subprocess.run([go, "build", "-buildmode", mode, "-ldflags", f"-s -linkmode {linker}", "p.go"],
+                               cwd=self.directory, env={**os.environ, "CC": "gcc", "CGO_ENABLED": "1"}, check=True)
+                scenario = self.scenario("go", self.directory / "p")
+                self.assertEqual({"main.count"}, set(self.holds_in(f"{scenario} --hold-in main.count")))
 
     def test_sqlite_is_corrupted_before_its_repair(self):
         version = subprocess.check_output(["sqlite3", "--version"], text=True).split()[0]
