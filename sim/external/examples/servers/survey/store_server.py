@@ -1,7 +1,7 @@
 """Serves a set from an embedded database. Usage: store_server.py duckdb|lmdb|sqlite
 
 Each request has a thread. Where the database allows it, three processes share it. Any error of the database ends them
-all, and they are then started again.
+all, and they are then started again. An element begins as a draft, so that updates and deletions are tested too.
 """
 
 import http.server
@@ -12,6 +12,8 @@ import sys
 import traceback
 from typing import Any
 
+SCHEMA = "create table if not exists items (v text, state text, primary key (v, state))"
+
 
 class DuckDb:
     PROCESSES = 1
@@ -20,16 +22,18 @@ class DuckDb:
         import duckdb  # type: ignore
         # The low threshold makes it take checkpoints during a run.
         self.database = duckdb.connect("set.duckdb", config={"checkpoint_threshold": "2KB"})
-        self.execute("create table if not exists items (v text)")
+        self.execute(SCHEMA)
 
     def execute(self, statement: str, *arguments: str) -> list[Any]:
         return [row[0] for row in self.database.cursor().execute(statement, arguments).fetchall()]
 
     def add(self, value: str) -> None:
-        self.execute("insert into items values (?)", value)
+        self.execute("insert into items values (?, 'draft'), (?, 'spare')", value, value)
+        self.execute("update items set state = 'done' where v = ? and state = 'draft'", value)
+        self.execute("delete from items where v = ? and state = 'spare'", value)
 
     def read(self) -> list[Any]:
-        return self.execute("select v from items")
+        return self.execute("select v from items where state = 'done'")
 
 
 class Sqlite(DuckDb):
@@ -37,7 +41,7 @@ class Sqlite(DuckDb):
 
     def __init__(self) -> None:
         self.idle: list[Any] = []
-        self.execute("create table if not exists items (v text)")
+        self.execute(SCHEMA)
 
     def connect(self) -> Any:
         import sqlite3
@@ -63,12 +67,15 @@ class Lmdb:
         self.database = lmdb.open("set.lmdb", map_size=1 << 28)
 
     def add(self, value: str) -> None:
+        key = value[:100].encode()
         with self.database.begin(write=True) as transaction:
-            transaction.put(value[:100].encode(), value.encode())
+            transaction.put(b"draft " + key, value.encode())
+        with self.database.begin(write=True) as transaction:
+            transaction.put(b"done " + key, transaction.pop(b"draft " + key))
 
     def read(self) -> list[Any]:
         with self.database.begin() as transaction:
-            return [value.decode() for _, value in transaction.cursor()]
+            return [value.decode() for key, value in transaction.cursor() if key.startswith(b"done ")]
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
