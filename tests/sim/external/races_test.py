@@ -149,6 +149,12 @@ class Slow(RaceTest):
         self.sim(f"run {self.scenario('endless_loop')} --step-timeout 1 --no-evidence", code=1,
                  says="a step did not finish within --step-timeout")
 
+    def test_loops_may_share_a_lock_or_a_variable(self):
+        for case in "counting_loop_with_lock", "two_loops":
+            with self.subTest(case):
+                subprocess.run([built("threads"), case], check=True)
+                self.sim(f"run {self.scenario(case)} --runs 1 --step-timeout 1", says=" 0 violations, 0 unknown")
+
     def test_an_interpreter_may_count_while_it_waits(self):
         (self.directory / "wait.py").write_text(
             "import threading\ndone, rounds = [], 0\nthreading.Timer(0.02, done.append, [1]).start()\n"
