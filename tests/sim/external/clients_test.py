@@ -272,6 +272,11 @@ class Verdicts(ClientsTest):
                       "span { faults_ms: 4000 }", flags="--keep kept")
         self.assertIn("rewrite finished successfully", (self.directory / "kept/seed-1/db.log").read_text())
 
+    def test_the_etcd_client_compacts(self):
+        self.scenario(server("etcd", "ready { log: 'ready to serve client requests' }"), driver("register", "etcd"),
+                      SHORT, flags="--keep kept")
+        self.assertIn("finished scheduled compaction", (self.directory / "kept/seed-1/db.log").read_text())
+
     def test_redis_needs_appendfsync_always(self):
         self.sim("init redis")
         self.passes("redis.textproto --runs 10", ())

@@ -16,6 +16,8 @@ from client_loop import TYPE_CHECKING, Client, Watches, new_parser, serve
 if TYPE_CHECKING:
     from typing import Any, Optional
 
+COMPACT_EVERY = 16
+
 
 def encode(text: object) -> str:
     return binascii.b2a_base64(str(text).encode(), newline=False).decode()
@@ -120,7 +122,13 @@ class Etcd(Client):
         return next(iter(self.values(key=encode(key))), None)
 
     def register_write(self, key: int, value: str) -> None:
-        self.post("kv/put", **put(key, value))
+        revision = int(self.post("kv/put", **put(key, value))["header"]["revision"])
+        # By default etcd never compacts, but in production it must.
+        if revision % COMPACT_EVERY == 0 and revision > COMPACT_EVERY:
+            try:
+                self.post("kv/compaction", revision=revision - COMPACT_EVERY)
+            except RuntimeError:
+                pass  # Another client has compacted further.
 
     def register_cas(self, key: int, source: str, to: str) -> bool:
         reply = self.post("kv/txn", compare=holds(key, source), success=[{"request_put": put(key, to)}])
