@@ -225,12 +225,32 @@ class Native(NativeTest):
             ctypes.CDLL(None).sync_file_range(opened.fileno(), offset, size, write_and_wait)
         self.assertIn("Corrupt database file", sql(self.cut_power("one-page-written"), "select * from t").stderr)
 
-    def test_valkey(self):
+    def valkey(self):
+        """Gives a function that runs a tool, the server's socket, and its command without the directory."""
         def run(place, *command):
             return subprocess.run(command, cwd=place, env=self.environment_of("valkey"), input="y\n", text=True,
                                   capture_output=True, timeout=60).stdout
         local_socket = self.directory / "valkey.sock"
         start = f"valkey-server --port 0 --unixsocket {local_socket} --appendonly yes --appendfsync always --dir "
+        return run, local_socket, start
+
+    def test_valkey_manifest(self):
+        run, local_socket, start = self.valkey()
+
+        def call(*command):
+            return run(self.disk, "valkey-cli", "-s", local_socket, *command)
+        with self.running("valkey", f"{start}{self.disk}") as server:
+            self.until(lambda: "OK" in call("set", "key", "value"))
+            with self.traced(server, "-P", self.disk / "appendonlydir", "-e", "inject=fdatasync:error=EIO:when=2"):
+                call("bgrewriteaof")
+                self.until(lambda: "aof_last_bgrewrite_status:err" in call("info"))
+            self.assertIn("OK", call("set", "key", "other"))
+            call("shutdown")
+            server.wait()
+        self.assertIn("Unable to obtain the AOF file", run(self.disk, *f"{start}{self.disk}".split()))
+
+    def test_valkey_repair(self):
+        run, local_socket, start = self.valkey()
         log = self.disk / "appendonlydir/appendonly.aof.1.incr.aof"
         killer = f"strace -f -P {log} -e inject=fdatasync:signal=KILL:when=2 "
         with self.running("valkey", f"{killer}{start}{self.disk}"):

@@ -33,6 +33,7 @@ VERDICTS = {
     "seaweedfs-repair": "volume 1 is read only",
     "seaweedfs-volume": "read nil after the write.* lost bytes 0 to 7 of 1.dat",
     "sqlite-failed-sync": "it was acknowledged.*sqlite-wal.* left them only in the cache",
+    "valkey-manifest": "Unable to obtain the AOF file appendonly.aof.2.base.rdb",
     "valkey-repair": "Failed to truncate AOF appendonly.aof.1.base.rdb",
     "zookeeper-epoch": "The current epoch, 0, is older than the last zxid",
     "zookeeper-log": "Committed proposal cached out of order",
