@@ -25,7 +25,7 @@ VERDICTS = {
     "duckdb-full-disk": "not enough data in file",
     "minio-rename": "not linearizable.* lost the rename of .*xl.meta",
     "mongodb-majority": "not linearizable.* lost bytes .* of db/journal/",
-    "mysql-doublewrite": r"db exited.* of db/pawl/\w+.ibd",
+    "mysql-doublewrite": "corruption in the InnoDB tablespace.* fdatasync of db/d/t",
     "mysql-failed-sync": "check exited with status 1.*#ib_redo.* left them only in the cache",
     "postgresql-failed-sync": "serves-again.* of pg/pg_wal/.* left them only in the cache",
     "postgresql-recovery": "not yet accepting connections",
