@@ -473,6 +473,34 @@ class NativeFailedSync(NativeTest):
         with self.mysql(left) as (server, sql):
             self.assertEqual(["first"], sql(short_rows))
 
+    def test_nomad(self):
+        http, rpc, serf = free_ports(3)
+        config = self.directory / "nomad.hcl"
+        config.write_text(f"ports {{ http = {http} rpc = {rpc} serf = {serf} }}\ndisable_update_check = true\n"
+                          'advertise { http = "127.0.0.1" rpc = "127.0.0.1" serf = "127.0.0.1" }\n'
+                          "consul { auto_advertise = false server_auto_join = false }\n")
+        start = f"nomad agent -server -bootstrap-expect 1 -bind 127.0.0.1 -config {config} -data-dir "
+        url, file = f"http://127.0.0.1:{http}/v1/var/key", "nomad/server/raft/raft.db"
+
+        def write():
+            return curl(url, "-m", "20", "-X", "PUT", "-d", '{"Items": {"v": "value"}}')[0]
+        with self.running("nomad", f"{start}{self.disk}/nomad") as server:
+            self.until(lambda: write() == 200)
+            self.sync(self.disk)
+            subprocess.run(["fallocate", "-l", "600M", self.image], check=True)
+            # The disk refuses to write the two meta pages, and keeps what they held.
+            meta = extents_of(self.disk / file)[0][0] * 4096
+            with open(self.image, "r+b", buffering=0) as image:
+                before = os.pread(image.fileno(), 8192, meta)
+                subprocess.run(["fallocate", "-p", "-o", str(meta), "-l", "8192", self.image], check=True)
+                subprocess.run(["cp", "/dev/zero", self.store / "filler"], capture_output=True)
+                self.until(lambda: write() != 200 and server.poll() is not None)
+                (self.store / "filler").unlink()
+                os.pwrite(image.fileno(), before, meta)
+        again = subprocess.run(f"{start}{self.cut_power('left')}/nomad".split(), env=self.environment_of("nomad"),
+                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=20)
+        self.assertRegex(again.stdout, r"(?s)panic: .*bbolt|failed to start Raft")
+
     def test_postgresql(self):
         with self.postgresql() as (server, sql):
             sql("create table t (v text)")

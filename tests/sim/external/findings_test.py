@@ -27,6 +27,7 @@ VERDICTS = {
     "mongodb-majority": "not linearizable.* lost bytes .* of db/journal/",
     "mysql-doublewrite": "corruption in the InnoDB tablespace.* fdatasync of db/d/t",
     "mysql-failed-sync": "check exited with status 1.*#ib_redo.* left them only in the cache",
+    "nomad-bbolt": "n1 exited with status .* failed-disk.*writeMeta",
     "postgresql-failed-sync": "serves-again.* of pg/pg_wal/.* left them only in the cache",
     "postgresql-recovery": "not yet accepting connections",
     "seaweedfs-index": r"not linearizable.* lost bytes \d+ to \d+ of 1.idx",
