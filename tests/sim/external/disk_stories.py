@@ -58,6 +58,8 @@ STORIES = {
     "rename_and_append": lambda: (os.rename("file", "other"), os.fdatasync(write("pages", NEW, os.O_APPEND))),
     "unlink_and_dsync_append": lambda: (os.unlink("file"), write("pages", NEW, os.O_APPEND | os.O_DSYNC)),
     "unlink_and_overwrite": lambda: (os.unlink("pages"), os.fdatasync(write("file", NEW, 0))),
+    "unlink_and_late_overwrite": lambda: (os.unlink("pages"), time.sleep(0.02), os.fdatasync(write("file", NEW, 0))),
+    "unlink_late_overwrite_and_fsync": lambda: (os.unlink("pages"), time.sleep(0.02), os.fsync(write("file", NEW, 0))),
     "unlink_and_fill_a_hole": unlink_and_fill_a_hole,
     "rewrite_and_close": lambda: os.close(write("file", NEW)),
     "rewrite_close_and_directory_fsync": lambda: (os.close(write("file", NEW)), sync_directory()),

@@ -32,6 +32,8 @@ STATES = {
     "rename_and_append": {"other=o pages=n"},
     "unlink_and_dsync_append": {"pages=n"},
     "unlink_and_overwrite": {"file=n", "file=n pages=oo"},
+    "unlink_and_late_overwrite": {"file=n", "file=n pages=oo"},
+    "unlink_late_overwrite_and_fsync": {"file=n"},
     "unlink_and_fill_a_hole": {"pages=nn"},
     "rewrite_and_close": {"file=o", "file=", "file=n", "file=t"},
     "rewrite_close_and_directory_fsync": {"file=n", "file=0"},
