@@ -12,7 +12,7 @@ namespace {
 
 /// A backup records its start in whole seconds, and its instant comes a little later.
 constexpr Duration kTakenAtPrecision = seconds(2);
-constexpr Duration kLostMin = seconds(1);
+constexpr Duration kLostMargin = seconds(1);
 constexpr Duration kLostIfUnknown = seconds(3600);
 
 }  // namespace
@@ -20,9 +20,8 @@ constexpr Duration kLostIfUnknown = seconds(3600);
 std::uint64_t DataAge::upper_bound(std::uint64_t counter) const {
   if (std::cmp_less(counter, machine::microsecond_of(std::min(now, taken_at + kTakenAtPrecision)))) return 0;
   PAWL_SOMETIMES("restore.counter-is-ahead-of-the-clock");
-  Duration lost = std::max(now - taken_at, kLostMin);
-  if (may_be_older && std::cmp_greater_equal(counter, machine::microsecond_of(now)))
-    lost = lost + kLostIfUnknown;
+  // The bound keeps pace with the clock, so that a second restore of the same data starts above the first.
+  const Duration lost = now - taken_at + kLostMargin + (may_be_older ? kLostIfUnknown : Duration{});
   return counter + static_cast<std::uint64_t>(lost.ns / microseconds(1).ns);
 }
 

@@ -8,7 +8,7 @@ pawl_test(machine_property_test history_property_test.cc request_table_test.cc s
           LIBS pawl_machine rapidcheck LABELS core)
 # Random histories are cheap: a thousand of each take a second.
 set_tests_properties(machine_property_test PROPERTIES ENVIRONMENT "RC_PARAMS=max_success=1000")
-pawl_test(key_store_test clock_recovery_test.cc contention_test.cc history_limit_test.cc import_test.cc
+pawl_test(key_store_test clock_recovery_test.cc contention_test.cc data_age_test.cc history_limit_test.cc import_test.cc
           interactive_property_test.cc port_keys_test.cc rewritten_values_test.cc
           name_kinds_test.cc restored_locks_test.cc salvaged_log_test.cc sequence_expiry_test.cc store_limits_test.cc store_property_test.cc
           LIBS pawl_machine pawl_recovery pawl_transactions pawl_wire rapidcheck LABELS core)
