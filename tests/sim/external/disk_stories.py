@@ -3,14 +3,18 @@
 Usage: disk_stories.py prepare | act STORY... | look
 """
 
+import ctypes
 import json
 import mmap
 import os
+import struct
 import sys
 import time
 
 PAGE = 4096
 OLD, NEW = b"o" * PAGE, b"n" * PAGE
+IO_SETUP, IO_GETEVENTS, IO_SUBMIT = 206, 208, 209
+AIO_PWRITE, AIO_FSYNC, AIO_FDSYNC = 1, 2, 3
 
 
 def write(name, data, flags=os.O_TRUNC, offset=0):
@@ -40,6 +44,23 @@ def unlink_and_fill_a_hole():
     os.fdatasync(write("pages", NEW, 0))
 
 
+def submit(operation, file, data=b"", flags=0):
+    """Makes one request through Linux's asynchronous I/O, and waits for it."""
+    call, context, event = ctypes.CDLL(None).syscall, ctypes.c_ulong(), ctypes.create_string_buffer(32)
+    address = ctypes.cast(data, ctypes.c_void_p).value if data else 0
+    request = ctypes.c_char_p(struct.pack("=12xIH2xIQQ24x", flags, operation, file, address, len(data)))
+    one = ctypes.c_long(1)
+    assert call(IO_SETUP, one, ctypes.byref(context)) == 0
+    assert call(IO_SUBMIT, context, one, ctypes.byref(request)) == 1
+    assert call(IO_GETEVENTS, context, one, one, event, None) == 1
+    assert struct.unpack("=16xq8x", event) == (len(data),)
+
+
+def after_unlink(overwrite):
+    """The overwrite comes in a later tick of the kernel's clock, so it changes the file's time."""
+    return lambda: (os.unlink("pages"), time.sleep(0.02), overwrite())
+
+
 STORIES = {
     "unsynced": lambda: write("file", NEW, 0),
     "fsync": lambda: os.fsync(write("file", NEW, 0)),
@@ -58,8 +79,14 @@ STORIES = {
     "rename_and_append": lambda: (os.rename("file", "other"), os.fdatasync(write("pages", NEW, os.O_APPEND))),
     "unlink_and_dsync_append": lambda: (os.unlink("file"), write("pages", NEW, os.O_APPEND | os.O_DSYNC)),
     "unlink_and_overwrite": lambda: (os.unlink("pages"), os.fdatasync(write("file", NEW, 0))),
-    "unlink_and_late_overwrite": lambda: (os.unlink("pages"), time.sleep(0.02), os.fdatasync(write("file", NEW, 0))),
-    "unlink_late_overwrite_and_fsync": lambda: (os.unlink("pages"), time.sleep(0.02), os.fsync(write("file", NEW, 0))),
+    "late_fdatasync_overwrite": after_unlink(lambda: os.fdatasync(write("file", NEW, 0))),
+    "late_fsync_overwrite": after_unlink(lambda: os.fsync(write("file", NEW, 0))),
+    "late_dsync_overwrite": after_unlink(lambda: write("file", NEW, os.O_DSYNC)),
+    "late_sync_overwrite": after_unlink(lambda: write("file", NEW, os.O_SYNC)),
+    "late_aio_fdatasync_overwrite": after_unlink(lambda: submit(AIO_FDSYNC, write("file", NEW, 0))),
+    "late_aio_fsync_overwrite": after_unlink(lambda: submit(AIO_FSYNC, write("file", NEW, 0))),
+    "late_aio_dsync_overwrite": after_unlink(lambda: submit(AIO_PWRITE, write("file", b"", 0), NEW, os.RWF_DSYNC)),
+    "late_aio_sync_overwrite": after_unlink(lambda: submit(AIO_PWRITE, write("file", b"", 0), NEW, os.RWF_SYNC)),
     "unlink_and_fill_a_hole": unlink_and_fill_a_hole,
     "rewrite_and_close": lambda: os.close(write("file", NEW)),
     "rewrite_close_and_directory_fsync": lambda: (os.close(write("file", NEW)), sync_directory()),
