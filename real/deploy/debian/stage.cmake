@@ -16,7 +16,7 @@ string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 set(changelog ${root}/usr/share/doc/pawl/changelog)
 file(WRITE ${changelog} "pawl (${CPACK_PACKAGE_VERSION}) unstable; urgency=medium
 
-  * Built from source. See CHANGELOG.md and docs/upgrade.md before upgrading a cluster.
+  * Read CHANGELOG.md and docs/upgrade.md before upgrading a cluster.
 
  -- ${CPACK_PACKAGE_CONTACT}  ${date}
 ")
