@@ -54,13 +54,15 @@ class EmptyRoot(InRoot):
         return process
 
     def test_cluster_by_host_name_with_tls(self):
-        self.run_program("pawl", "certs", "/tmp/certs", *(f"--node={host}" for host in HOSTS))
+        self.run_program("pawl", "certs", "/tmp/certs", "--client=admin", *(f"--node={host}" for host in HOSTS))
         members = ",".join(f"{i}={host}:7421" for i, host in enumerate(HOSTS, 1))
         nodes = [self.start("pawld", f"--id={i}", f"--members={members}", f"--data=/tmp/{i}", f"--grpc={host}:7420",
                             "--resp=off", "--log=error", f"--tls-cert=/tmp/certs/node-{i}.crt",
                             f"--tls-key=/tmp/certs/node-{i}.key", "--tls-ca=/tmp/certs/ca.crt")
                  for i, host in enumerate(HOSTS, 1)]
-        pawl = ["pawl", "--endpoints", ",".join(f"{host}:7420" for host in HOSTS), "--tls-ca", "/tmp/certs/ca.crt"]
+        pawl = ["pawl", "--endpoints", ",".join(f"{host}:7420" for host in HOSTS), "--tls-ca", "/tmp/certs/ca.crt",
+                "--tls-cert", "/tmp/certs/client-admin.crt", "--tls-key", "/tmp/certs/client-admin.key"]
+        eventually(lambda: self.run_program(*pawl, "init"))
         eventually(lambda: self.run_program(*pawl, "health"))
         self.assertIn("next orders 1", self.run_program(*pawl, "next-sequence", "orders", "--create"))
         nodes[0].kill()
