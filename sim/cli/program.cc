@@ -1,5 +1,7 @@
 #include "sim/cli/program.h"
 
+#include <sys/resource.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
@@ -65,6 +67,14 @@ CLI::App* add_verb(CLI::App& app, const Verb& verb) {
   return command;
 }
 
+/// Each worker takes three descriptors, and each file of a simulated disk one. The usual soft limit is 1,024.
+void raise_descriptor_limit() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 ExitCode perform(const Verb& verb) {
   for (const Option& option : verb.options) {
     if (!option.is_output) continue;
@@ -106,6 +116,7 @@ int simulate(const Subject& subject, int argc, char** argv) {
     return app.exit(error) == 0 ? kWell : kUsage;
   }
   take_over_checks();
+  raise_descriptor_limit();
   try {
     for (std::size_t i = 0; i < verbs.size(); ++i)
       if (commands[i]->parsed()) return perform(verbs[i]);

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fmt/format.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -229,14 +228,6 @@ class WorkerPool {
   std::chrono::nanoseconds slowest_step_{};
 };
 
-/// Each worker takes three descriptors, which the usual soft limit does not cover for many jobs.
-void raise_descriptor_limit() {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-  limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);
-}
-
 }  // namespace
 
 RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, const Isolation& isolation) {
@@ -247,7 +238,6 @@ RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, cons
       };
     };
   }
-  raise_descriptor_limit();
   const std::chrono::duration<double> timeout(isolation.step_timeout_seconds);
   const auto pool = std::make_shared<WorkerPool>(
       source, runners_max, std::chrono::duration_cast<std::chrono::nanoseconds>(timeout));

@@ -109,6 +109,45 @@ class Memory(Limits):
                 self.assertEqual(65, sim.returncode)
 
 
+class Descriptors(Limits):
+    MAKE_FILES = "seq 1500 | xargs touch"
+    SETUP = f'setup {{ command: "{MAKE_FILES}" }}'
+    INIT = "init new --client redis -- " + python(
+        "import socket; [open(str(i), 'w') for i in range(1500)]; socket.create_server(('', 80)).accept()")
+
+    def setUp(self):
+        super().setUp()
+        # That check reads the whole directory for each new file.
+        del self.environment["PAWL_SIM_CHECK_NAMES"]
+
+    def under_limit(self, soft, hard, arguments, **expected):
+        if resource.getrlimit(resource.RLIMIT_NOFILE)[1] < hard:
+            self.skipTest(f"needs {hard} descriptors")
+        self.sim(arguments, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard)), **expected)
+
+    def with_many_files(self):
+        """Yields each kind of command, once its scenario is written."""
+        for arguments, action, more in (
+            (RUN, self.MAKE_FILES, ""), (f"{RUN} --in-process", self.MAKE_FILES, ""), (RUN, "true", self.SETUP),
+            ("replay s.textproto --quiet", "true", self.SETUP), (self.INIT, "true", ""),
+        ):
+            self.scenario(action, more)
+            yield arguments
+
+    def test_the_usual_soft_limit_is_enough(self):
+        for arguments in self.with_many_files():
+            with self.subTest(arguments):
+                self.under_limit(1024, 4096, arguments)
+
+    def test_a_low_hard_limit_is_no_violation(self):
+        for arguments in self.with_many_files():
+            with self.subTest(arguments):
+                self.under_limit(1024, 1024, arguments, code=65, says="only 1024 descriptors; raise `ulimit -Hn`")
+        self.scenario(python("import os; [os.dup(1) for _ in range(2000)]"))
+        self.under_limit(1024, 1024, RUN, code=65, says="run out of descriptors .* raise `ulimit -Hn`")
+        self.under_limit(1024, 4096, RUN)
+
+
 class Inputs(Limits):
     def test_long_inputs_are_refused_at_once(self):
         self.scenario("true")
