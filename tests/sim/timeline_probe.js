@@ -46,6 +46,10 @@ const PROBES = {
     seen.painted = new Set(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data).size;
     seen.sideways = document.documentElement.scrollWidth > innerWidth;
   },
+  walks(seen) {
+    seen.hosts = Array.from({ length: HOSTS }, (_, i) => who(i + 1));
+    for (let stop = 0; stop < Math.min(stops.length, 20); stop++) goTo(stop);
+  },
   counterexample(seen) { seen.core = calls.filter(it => it.core).map(it => view.from <= it.at && it.end <= view.to); seen.window = [view.from, view.to]; seen.faults = seenFaults.length; },
   async idles(seen) {
     const width = it => toX(it.end) - toX(it.at), gap = idle.gaps.at(-1);

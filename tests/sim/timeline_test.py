@@ -7,8 +7,10 @@ The healthy core breaks no rule in a step, so the page is also told of a violati
 busiest leader. What the page must then show is worked out here from the trace and from the story's rows, in other ways than the page does."""
 
 import collections
+import glob
 import json
 import os
+import platform
 import re
 import subprocess
 import sys
@@ -259,6 +261,29 @@ def check_idle_time_and_cuts(html):
     assert re.match(r"c\d+: ", seen["call"]), seen
 
 
+def check_real_programs(pawl_sim):
+    """The page of each kind of real program opens at its violation. The services' host has a lane only if it is used."""
+    examples = os.path.join(os.path.dirname(PROBE), "../../sim/external/examples")
+    asks_service = ("import json, sys; me = json.loads(input())['dest']; print(json.dumps({'src': me, 'dest': 'lin-kv', "
+                    "'body': {'type': 'read', 'key': 1, 'msg_id': 1}}), flush=True); input(); sys.exit(1)")
+    listens = json.dumps("exec /usr/bin/python3 -c 'import socket; s = socket.create_server((str(), 80)); s.accept(); s.accept()'")
+    nodes = ["--workload", "lin-kv", "--time-limit", "3", "--runs", "20", "--", "/usr/bin/python3"]
+    for scenario, arguments, lanes in (
+        ("", [*nodes, os.path.join(examples, "kv.py")], ["n0", "n1", "n2"]),
+        ("", [*nodes, "-c", asks_service], ["n0", "n1", "n2", "svc"]),
+        ('title: "t" action { command: "true" } check { command: "false" }', ["s.textproto"], ["tool"]),
+        (f'title: "t" server {{ hosts: "db" command: {listens} }} driver {{ command: "false" }}', ["s.textproto"], ["db", "c1"]),
+    ):
+        with tempfile.TemporaryDirectory() as folder:
+            with open(os.path.join(folder, "s.textproto"), "w") as out:
+                out.write(scenario)
+            ran = subprocess.run([pawl_sim, "run", "--stop", "--jobs", "1", *arguments], cwd=folder, capture_output=True, text=True)
+            assert ran.returncode == 1, (arguments, ran.stdout, ran.stderr)
+            html = open(glob.glob(os.path.join(folder, "pawl-failures/*/timeline.html"))[0]).read()
+        seen = look(html, ["opens", "walks"], (1280, 900))
+        assert seen["what"] and seen["hasBad"] and seen["painted"] > 8 and seen["hosts"] == lanes, (arguments, seen)
+
+
 def main():
     pawl_sim = os.path.abspath(sys.argv[1])
     with tempfile.TemporaryDirectory() as folder:
@@ -277,6 +302,8 @@ def main():
     check_answer(html)
     check_counterexample(html)
     check_idle_time_and_cuts(html)
+    if platform.machine() == "x86_64":
+        check_real_programs(pawl_sim)
     print(f"the timeline is as expected, {len(html)} bytes")
 
 

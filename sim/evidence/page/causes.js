@@ -4,7 +4,7 @@
 /// By step: the step whose knowledge it began with. A new life begins with what the last durable write of the old one knew.
 const before = new Int32Array(steps.length).fill(NONE);
 {
-  const newest = Array(HOSTS + 1).fill(NONE), durable = Array.from({ length: HOSTS + 1 }, () => []);
+  const newest = Array(data.nodes + 1).fill(NONE), durable = Array.from({ length: data.nodes + 1 }, () => []);
   for (const it of writes) if (it.isDurable) durable[it.node].push(it);
   steps.forEach((step, place) => {
     before[place] = newest[step.node];

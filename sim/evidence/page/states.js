@@ -37,6 +37,6 @@ const entryAt = (index, number) => entries.filter(it => it.index === index && it
 /// Where the scrubber can stop: after each step, and when a host dies. `stepCount` steps were made by then.
 const stops = [...steps.map((step, place) => ({ at: step.at, node: step.node, stepCount: place + 1 })),
   ...standings.filter(it => it.role === DEAD).map(it => ({ at: it.at, node: it.node, stepCount: firstOf(steps, s => s.at > it.at), dies: true }))]
-  .sort((a, b) => a.at - b.at || a.stepCount - b.stepCount || (a.dies ? 1 : 0) - (b.dies ? 1 : 0));
+  .filter(it => it.node <= HOSTS).sort((a, b) => a.at - b.at || a.stepCount - b.stepCount || (a.dies ? 1 : 0) - (b.dies ? 1 : 0));
 const stopAt = at => Math.max(0, firstOf(stops, it => it.at > at) - 1);
 const stopOfStep = place => Math.max(0, stops.findIndex(it => !it.dies && it.stepCount === place + 1));
