@@ -486,6 +486,8 @@ class NativeFailedSync(NativeTest):
             return curl(url, "-m", "20", "-X", "PUT", "-d", '{"Items": {"v": "value"}}')[0]
         with self.running("nomad", f"{start}{self.disk}/nomad") as server:
             self.until(lambda: write() == 200)
+            # A commit of its own would fill the hole before the store is full.
+            server.send_signal(signal.SIGSTOP)
             self.sync(self.disk)
             subprocess.run(["fallocate", "-l", "600M", self.image], check=True)
             # The disk refuses to write the two meta pages, and keeps what they held.
@@ -494,6 +496,7 @@ class NativeFailedSync(NativeTest):
                 before = os.pread(image.fileno(), 8192, meta)
                 subprocess.run(["fallocate", "-p", "-o", str(meta), "-l", "8192", self.image], check=True)
                 subprocess.run(["cp", "/dev/zero", self.store / "filler"], capture_output=True)
+                server.send_signal(signal.SIGCONT)
                 self.until(lambda: write() != 200 and server.poll() is not None)
                 (self.store / "filler").unlink()
                 os.pwrite(image.fileno(), before, meta)
