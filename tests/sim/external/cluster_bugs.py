@@ -14,6 +14,8 @@ class ClusterBug(typing.NamedTuple):
     repair: tuple = ()
     # The directory of a server from conda-forge. If there is no `repair`, Debian's version is the repaired one.
     release: str = ""
+    # Further edits of the twin, which avoid other bugs of the server.
+    workarounds: tuple = ()
 
     @property
     def has_twin(self):
@@ -21,10 +23,18 @@ class ClusterBug(typing.NamedTuple):
 
 
 LOST = "is lost"
+# PostgreSQL recovers from cached log pages whose sync has failed (docs/simulator/findings.md). So Patroni, and not the
+# postmaster, restarts it after a crash, through a script that evicts those pages.
+EVICT_LOG = (
+    ("(?m)^  data_dir:", "  parameters: {restart_after_crash: 'off'}\n  data_dir:"),
+    (r"pid; PATH=", "pid; PATH=/data/wrappers:"),
+    ("(?m)^  templates:", f'  files: "{pathlib.Path(__file__).resolve().parent}/wrappers"\n  templates:'),
+)
 CLUSTER_BUGS = {
     "postgresql-g2-item": ClusterBug("--client postgres -- postgres -D db", "G2-item", release="postgresql-12.2"),
     "postgresql-long-fork": ClusterBug("postgresql-replica", "G-nonadjacent", repair=(' replicas: "standby"', "")),
-    "patroni-failover": ClusterBug("patroni", LOST, repair=("synchronous_mode: false", "synchronous_mode: true")),
+    "patroni-failover": ClusterBug("patroni", LOST, repair=("synchronous_mode: false", "synchronous_mode: true"),
+                                   workarounds=EVICT_LOG),
     # No setting makes a failover of Redis safe, so this twin has none.
     "sentinel-failover": ClusterBug("redis-sentinel", LOST, repair=("n1 6379 2", "n1 6379 4")),
     "redis-cluster-failover": ClusterBug("redis-cluster", LOST),
@@ -42,7 +52,7 @@ def write_cluster_bug(pawl_sim, bug, directory, servers, is_repaired=False):
     subprocess.run([pawl_sim, "init", *bug.init.split()], cwd=directory, env=environment, check=True,
                    stdout=subprocess.DEVNULL)
     files = [path for path in pathlib.Path(directory).iterdir() if path.is_file()]
-    for edit in filter(None, (bug.cause, is_repaired and bug.repair)):
+    for edit in filter(None, (bug.cause, *((bug.repair, *bug.workarounds) if is_repaired else ()))):
         assert any(re.search(edit[0], path.read_text()) for path in files), edit
         for path in files:
             path.write_text(re.sub(*edit, path.read_text()))
