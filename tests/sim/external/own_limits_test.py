@@ -146,6 +146,15 @@ class Descriptors(Limits):
         self.scenario(python("import os; [os.dup(1) for _ in range(2000)]"))
         self.under_limit(1024, 1024, RUN, code=65, says="run out of descriptors .* raise `ulimit -Hn`")
         self.under_limit(1024, 4096, RUN)
+        self.scenario(python("import socket; [socket.socket() for _ in range(2000)]"))
+        self.under_limit(1024, 1024, RUN, code=65, says="run out of descriptors .* raise `ulimit -Hn`")
+        self.under_limit(1024, 16384, RUN)
+
+    def test_a_leak_is_a_violation(self):
+        for opens in "os.dup(1)", "os.open('/etc/passwd', 0)", "os.pipe()", "socket.socket().detach()":
+            with self.subTest(opens):
+                self.scenario(python(f"import os, socket\nwhile True: {opens}"))
+                self.under_limit(1024, 16384, RUN, code=1, says="Too many open files")
 
 
 class Inputs(Limits):
