@@ -27,6 +27,8 @@ TOKEN = {"PAWL_TOKEN": "secret"}
 
 
 def run(program, line, variables):
+    if program == "pawl-load" and not (BIN / program).exists():
+        raise unittest.SkipTest("this build has no benchmarks")
     return subprocess.run([BIN / program, *line.split()], env=os.environ | variables, stdin=subprocess.DEVNULL,
                           capture_output=True, text=True, timeout=90)
 
@@ -84,6 +86,8 @@ class LearnedAddresses(ClusterTest):
     def test_a_leader_is_called_only_when_told(self):
         for line in "set k v", "member list", f"backup {self.directory()}/b":
             self.assertEqual(self.connections("pawl", line, TOKEN), 0, line)
+
+    def test_the_load_generator_calls_a_leader_only_when_told(self):
         load = "--seconds 1 --clients 1 --rate 100"
         self.assertEqual(self.connections("pawl-load", load, TOKEN), 0)
         for line, variables in (f"{load} --insecure", TOKEN), (load, TOKEN | {"PAWL_INSECURE": "1"}), (load, {}):
