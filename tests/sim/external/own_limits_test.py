@@ -85,6 +85,8 @@ print('sees', space(), os.write(file, bytes(1 << 20)), space(), attempt(os.posix
 
 class Memory(Limits):
     def test_a_limit_of_the_shell_is_no_violation(self):
+        if b"__asan_init" in pathlib.Path(SIM).read_bytes():
+            self.skipTest("AddressSanitizer cannot start with a limit on the address space")
         self.scenario(python("bytearray(9 << 30)"))
         self.sim(f"{RUN} --jobs 1", code=65, says="raise `ulimit -v`",
                  preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (8 << 30, 8 << 30)))
@@ -147,7 +149,7 @@ class Descriptors(Limits):
         self.under_limit(1024, 1024, RUN, code=65, says="run out of descriptors .* raise `ulimit -Hn`")
         self.under_limit(1024, 4096, RUN)
         self.scenario(python("import socket; [socket.socket() for _ in range(2000)]"))
-        self.under_limit(1024, 1024, RUN, code=65, says="run out of descriptors .* raise `ulimit -Hn`")
+        self.under_limit(1024, 1024, RUN, code=65, says="only 1024 descriptors; raise `ulimit -Hn`")
         self.under_limit(1024, 16384, RUN)
 
     def test_a_leak_is_a_violation(self):
