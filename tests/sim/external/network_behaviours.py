@@ -130,12 +130,15 @@ def arrival_address():
 @with_ipv6((["::1", "::ffff:127.0.0.1"], "EADDRINUSE", "ECONNREFUSED", None, "EADDRNOTAVAIL"))
 def both_versions():
     both = socket.create_server(("::", 0), family=AF_INET6, dualstack_ipv6=True)
-    only = socket.create_server(("::", 0), family=AF_INET6)
-    port, other_port = both.getsockname()[1], only.getsockname()[1]
+    # A port that is free for IPv6 alone may be in use for IPv4.
+    with socket.create_server(("::", 0), family=AF_INET6, dualstack_ipv6=True) as probe:
+        port, other_port = both.getsockname()[1], probe.getsockname()[1]
     peers = [socket.create_connection((host, port)) and both.accept()[1][0] for host in ("::1", "127.0.0.1")]
-    return (peers, attempt(socket.socket().bind, ("0.0.0.0", port)),
-            attempt(socket.create_connection, ("127.0.0.1", other_port)), socket.socket().bind(("0.0.0.0", other_port)),
-            attempt(socket.socket(AF_INET6).bind, ("2001:db8::1", 0)))
+    with socket.create_server(("::", other_port), family=AF_INET6):
+        return (peers, attempt(socket.socket().bind, ("0.0.0.0", port)),
+                attempt(socket.create_connection, ("127.0.0.1", other_port)),
+                socket.socket().bind(("0.0.0.0", other_port)),
+                attempt(socket.socket(AF_INET6).bind, ("2001:db8::1", 0)))
 
 
 @case
