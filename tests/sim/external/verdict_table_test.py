@@ -179,9 +179,10 @@ SLOW = (
          at_call="if host == 'n1': answer = 'ignore'"),
     Case("a removed member", PASS, r"(?s)n1 was killed by SIGTERM(?!.*n1 runs).*run passed", hosts=2,
          faults='action { host: "n1" at_ms: 100 removes: "n1" }', workloads=(None, "set")),
+    # No client calls a removed member, so an earlier call starts a timer.
     Case("a removed member exits by itself", PASS, "(?s)n1 exited with status 1.*run passed", hosts=2,
-         at_call="if host == 'n1' and time.monotonic() > began + 0.8: sys.exit(1)", workloads=(None, "set"),
-         faults='action { command: "true" removes: "n1" } check { command: "true" }'),
+         at_call="if host == 'n1': import os, threading; threading.Timer(0.8, os._exit, [1]).start()",
+         workloads=(None, "set"), faults='action { command: "true" removes: "n1" } check { command: "true" }'),
     # Waiting times.
     *(Case(f"a replica converges after {seconds} s {faults}", code, says, faults=faults, hosts=2,
            at_call=f"if host == 'n1' and f == 'read' and time.monotonic() < began + {seconds}: answer = 'stale'")
