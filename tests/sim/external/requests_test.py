@@ -80,7 +80,7 @@ import ctypes, struct
 my = ctypes.CDLL('libmariadb.so.3')
 my.mysql_init.restype = my.mysql_stmt_init.restype = ctypes.c_void_p
 link = ctypes.c_void_p(my.mysql_init(None))
-my.mysql_real_connect(link, b'db', b'root', None, b'shop', 0, None, 0)
+my.mysql_real_connect(link, b'db', b'root', None, b'shop', 0, None, ctypes.c_ulong(0))
 statement, sql = ctypes.c_void_p(my.mysql_stmt_init(link)), b'select id, name from t where id < ?'
 my.mysql_stmt_prepare(statement, sql, len(sql))
 limit = ctypes.c_int64(300)
