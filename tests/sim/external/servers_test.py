@@ -226,7 +226,7 @@ class Verdicts(ServerTest):
     def test_a_prepared_disk_is_durable_and_repeats(self):
         prepare = 'prepare: "mkdir made && od -N8 /dev/urandom > made/$HOST && ln -s made/$HOST link"'
         trace = self.replay(server(f"sed 's/^0000000/has/' link; {program('serve')}", prepare),
-                            driver("import time; time.sleep(2)"), CRASHES)
+                            driver("import time; time.sleep(2)"), CRASHES, warmup_ms=100)
         self.assertGreater(len(seen := re.findall("log: has (.+)", trace)), 1)
         self.assertEqual({seen[0]}, set(seen))
         self.sim("replay s.textproto --seed 2 --no-evidence", says=f"log: has {seen[0]}")
