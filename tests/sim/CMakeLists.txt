@@ -59,6 +59,7 @@ external_test(sim_supervisor_campaign supervisor_test.py campaign Slow)
 external_test(sim_servers_test servers_test.py sim Examples
               Sockets.test_the_host_is_simulated Verdicts.test_a_history_finds_lost_writes_and_shrinks)
 external_test(sim_servers_campaign servers_test.py campaign Sockets Verdicts Slow)
+external_test(sim_copied_files_test copied_files_test.py sim)
 external_test(sim_variation_test variation_test.py sim Quick)
 external_test(sim_variation_campaign variation_test.py campaign Slow)
 external_test(sim_cpython_campaign cpython_test.py campaign)
