@@ -1,12 +1,13 @@
 """No fault takes away the files that a scenario gives to a host. Usage: copied_files_test.py PAWL_SIM [TEST...]"""
 
 import json
+import re
 import sys
 
 sys.dont_write_bytecode = True
 
 from harness import main  # noqa: E402
-from servers_test import ServerTest  # noqa: E402
+from servers_test import ServerTest, python  # noqa: E402
 
 SERVER = """use Socket;
 socket(L, PF_INET, SOCK_STREAM, 0); setsockopt(L, SOL_SOCKET, SO_REUSEADDR, 1);
@@ -41,12 +42,19 @@ while (<STDIN>) {
   print;
 }
 """
+DRIVER_BLOCK = 'driver { command: "exec perl driver.pl" files: "driver.pl" endless: true }'
+# How `prepare` or the server's command treats the copy `data`, and whether corruption then strikes it.
+CHANGES = (("cat data", False), ("chmod 600 data", False), ("echo more >> data", True), ("truncate -s 9 data", True),
+           (python("import mmap, os; mmap.mmap(os.open('data', os.O_RDWR), 0)[0] = 0"), True))
 
 
 class CopiedFiles(ServerTest):
-    def test_the_files_of_servers(self):
+    def setUp(self):
+        super().setUp()
         (self.directory / "server.pl").write_text(SERVER)
         (self.directory / "driver.pl").write_text(DRIVER)
+
+    def test_the_files_of_servers(self):
         (self.directory / "conf").mkdir()
         (self.directory / "conf/name").write_text("$HOST")
         for name, faults in FAULTS.items():
@@ -55,9 +63,22 @@ class CopiedFiles(ServerTest):
                     self.scenario(
                         f'server {{ hosts: ["db1", "db2", "db3"] command: {json.dumps(START)} files: "server.pl" '
                         'templates: "conf" directories: "/var/lib/db" }',
-                        'driver { command: "exec perl driver.pl" files: "driver.pl" endless: true }',
+                        DRIVER_BLOCK,
                         f'file_system: "{rules}"', SLOW_DISK, faults, faults_ms=2500)
                     self.passes("s.textproto --runs 6", ())
+
+    def test_corruption_strikes_only_what_a_program_has_changed(self):
+        (self.directory / "data").write_text("a first record\n")
+        self.environment["PAWL_SIM_CACHE"] = str(self.directory / "cache")
+        for change, is_struck in CHANGES:
+            for prepare, start in (change, "true"), ("", change):
+                with self.subTest(prepare=prepare, start=start):
+                    trace = self.replay(
+                        f'server {{ hosts: "db1" files: ["server.pl", "data"] prepare: {json.dumps(prepare)} '
+                        f'command: {json.dumps(f"{start}; exec perl server.pl")} }}', DRIVER_BLOCK,
+                        FAULTS["power cut"], "disk { damage_permille: 1000 }", warmup_ms=300)
+                    self.assertEqual({"data"} if is_struck else set(),
+                                     set(re.findall(r"corruption: the sector at byte \d+ of (?:\S*/)?(\S+)", trace)))
 
     def test_the_directories_of_nodes(self):
         (self.directory / "node.pl").write_text(NODE)
