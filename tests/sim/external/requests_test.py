@@ -232,7 +232,8 @@ class Slow(Requests):
         for mistake in MISTAKES:
             with self.subTest(mistake):
                 self.ledger(mistake, faults_ms=4000)
-                self.sim(f"run s.textproto --nemesis all --runs 16 --stop {QUICKLY}", (), 1, "was paid twice")
+                # About one seed in 16 delays the right reply for long enough.
+                self.sim(f"run s.textproto --nemesis all --runs 80 --stop {QUICKLY}", (), 1, "was paid twice")
                 self.ledger(f"{mistake} fixed", faults_ms=4000)
                 self.sim(f"run s.textproto --nemesis all --runs 16 {QUICKLY}", says=CLEAN)
                 self.sim(f"run s.textproto --each-site --site-faults all {QUICKLY}", says=CLEAN)
