@@ -166,7 +166,9 @@ class LoopDeviceTest(ServerTest):
     def new_disk(self, size, place=None):
         image = self.image = (place or self.directory) / "disk.img"
         try:
-            subprocess.run(["/sbin/mkfs.ext4", "-q", "-b", "4096", image, size], check=True, capture_output=True)
+            # Otherwise the kernel clears the inode tables seconds later, which frees space below the image.
+            subprocess.run(["/sbin/mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0", image, size],
+                           check=True, capture_output=True)
         except FileNotFoundError:
             self.skipTest("nothing can be mounted here: mkfs.ext4 is not installed")
         return self.mount(image)
