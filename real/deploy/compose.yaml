@@ -2,7 +2,7 @@
 name: pawl
 
 x-node: &node
-  image: pawl:0.5.0
+  image: pawl:0.6.0
   pull_policy: never
   entrypoint:
     - pawld

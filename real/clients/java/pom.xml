@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>pawl</groupId>
   <artifactId>pawl-client</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <name>pawl client</name>
   <description>Client for pawl: gap-free sequences, locks, keys, watches and transactions</description>
   <licenses>

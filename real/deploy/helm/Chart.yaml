@@ -1,5 +1,5 @@
 apiVersion: v2
 name: pawl
 description: A coordination service with gap-free sequences, locks and keys
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
