@@ -12,7 +12,7 @@ LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 REDIS_COMMAND = re.compile(rf"\{{({LITERAL}),\s*-?\d+,\s*{LITERAL}(?:,\s*-?\d+){{3}},\s*({LITERAL}),\s*({LITERAL}),"
                            rf"\s*({LITERAL})")
 # The directory that defines each kind of oracle.
-ORACLE_KINDS = {"Every system": "sim/oracle", "Real servers and external nodes": "sim/external", "pawl": "sim/pawl"}
+ORACLE_KINDS = {"Every system": "sim/oracle", "Real servers and external nodes": "sim/programs", "pawl": "sim/pawl"}
 ORACLE_RULE = re.compile(rf"\{{\s*(?:\.name = )?(?:oracle::)?(k\w+|{LITERAL}),\s*(?:\.text = )?({LITERAL})\s*\}}")
 FIELD = re.compile(r"(?:(optional|required|repeated) )?([\w.]+) (\w+) = \d+(?: \[default = (.*)\])?;")
 SCALARS = {"bool": "true or false", "string": "text", "double": "number", "float": "number",

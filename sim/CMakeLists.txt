@@ -48,5 +48,7 @@ set_source_files_properties(evidence/timeline.cc PROPERTIES COMPILE_OPTIONS -Wno
 
 add_subdirectory(scenario)
 add_subdirectory(cli)
-add_subdirectory(external)
+add_subdirectory(linux)
+add_subdirectory(programs)
 add_subdirectory(pawl)
+add_subdirectory(main)

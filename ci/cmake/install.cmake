@@ -30,9 +30,9 @@ install(DIRECTORY scenarios DESTINATION share/pawl PATTERN regressions EXCLUDE)
 file(GLOB examples CONFIGURE_DEPENDS tests/package/*/CMakeLists.txt)
 list(TRANSFORM examples REPLACE "/CMakeLists.txt$" "")
 install(DIRECTORY ${examples} DESTINATION share/pawl/examples)
-install(DIRECTORY sim/external/examples/ DESTINATION share/pawl/examples/nodes USE_SOURCE_PERMISSIONS
-        PATTERN __pycache__ EXCLUDE REGEX "/sim/external/examples/+clients$" EXCLUDE)
-install(DIRECTORY sim/external/clients/shipped/ DESTINATION share/pawl/examples/nodes/clients USE_SOURCE_PERMISSIONS
+install(DIRECTORY sim/examples/ DESTINATION share/pawl/examples USE_SOURCE_PERMISSIONS
+        PATTERN __pycache__ EXCLUDE REGEX "/sim/examples/+clients$" EXCLUDE)
+install(DIRECTORY sim/programs/clients/shipped/ DESTINATION share/pawl/examples/clients USE_SOURCE_PERMISSIONS
         PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY ${deploy} DESTINATION share/pawl
         REGEX "/real/deploy/(debian|Containerfile|completion[.][a-z]+|[^/]*[.]py|[^/]*test.ya?ml)$" EXCLUDE)

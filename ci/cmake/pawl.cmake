@@ -26,6 +26,12 @@ function(pawl_core_library name)
   target_link_libraries(${name} PRIVATE pawl_marks)
 endfunction()
 
+# add_sources(VARIABLE FOLDER MODULES...): appends FOLDER/MODULE.cc to the list in VARIABLE.
+function(add_sources variable folder)
+  list(TRANSFORM ARGN REPLACE ".+" "${folder}/\\0.cc")
+  set(${variable} ${${variable}} ${ARGN} PARENT_SCOPE)
+endfunction()
+
 # pawl_protobuf_unity(TARGET): lets protoc's files share a unit, by renaming the two static arrays that each defines.
 # Other versions of protoc define other names, so their files are compiled separately.
 function(pawl_protobuf_unity target)

@@ -11,8 +11,8 @@ import sys
 MANUAL = "share/doc/pawl/"
 # Pairs of a path in the source tree and a place where it may be installed.
 PLACES = (("", MANUAL), ("LICENSE", MANUAL + "copyright"), ("", "share/pawl/"), ("real/", "share/pawl/"),
-          ("tests/package/", "share/pawl/examples/"), ("sim/external/examples/", "share/pawl/examples/nodes/"),
-          ("sim/external/clients/shipped/", "share/pawl/examples/nodes/clients/"), ("", "include/pawl/"))
+          ("tests/package/", "share/pawl/examples/"), ("sim/examples/", "share/pawl/examples/"),
+          ("sim/programs/clients/shipped/", "share/pawl/examples/clients/"), ("", "include/pawl/"))
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`]*`|\[(?P<text>[^][]*)\]\((?P<path>[^)\s#:]+)(?P<anchor>#[^)\s]*)?\)",
                           re.DOTALL)
 

@@ -1,6 +1,6 @@
 #pragma once
 // What the command line is about: a system under test, as far as a program that runs it must know it. A value
-// of words and functions; sim/pawl/main.cc hands in pawl's.
+// of words and functions; sim/main/main.cc hands in pawl's.
 
 #include <chrono>
 #include <cstdint>

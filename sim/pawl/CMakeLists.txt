@@ -1,4 +1,4 @@
-# pawl as the simulator's system under test, and pawl-sim.
+# pawl as the simulator's system under test.
 pawl_schema(pawl_scenario_proto sim/pawl/scenario.proto LIBS pawl_sim_proto)
 
 pawl_library(pawl_under_test
@@ -30,11 +30,7 @@ pawl_library(pawl_under_test
 
 add_subdirectory(explore)
 add_subdirectory(site)
-pawl_program(pawl-sim main.cc cli/blame_raft.cc cli/explore.cc LIBS pawl_site pawl_under_test pawl_explore pawl_sim_external pawl_sim_cli pawl_version)
-if(NOT PAWL_SANITIZE)
-  target_sources(pawl-sim PRIVATE memory.cc)
-endif()
-pawl_together(pawl-sim "^(main|cli/)")
+pawl_library(pawl_under_test_cli cli/blame_raft.cc cli/explore.cc LIBS pawl_under_test pawl_explore pawl_sim_cli)
 # What every step of a node passes through is one file to the compiler, which then can join it.
 set_source_files_properties(
   disk_image.cc folder.cc group_steps.cc impatient_operator.cc node.cc phases.cc system.cc system_oracles.cc
@@ -44,4 +40,3 @@ set_source_files_properties(
 pawl_together(pawl_under_test "^audit/" "^client/" "^oracle/" "^restore/" "^scenario/" "^store/(generator|stream_workloads|watcher|workloads)" "^store/(counters|idempotency_records|lock_model|roots|validity)" "^store/"
               "^(wire/|log_files|render|tell)")
 set_target_properties(pawl_under_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-include(whole_program)

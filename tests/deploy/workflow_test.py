@@ -11,7 +11,7 @@ import xml.etree.ElementTree
 import yaml
 from support import ROOT, TARBALL, output, require
 
-EXAMPLES = ROOT / "sim/external/examples/github"
+EXAMPLES = ROOT / "sim/examples/github"
 WORKFLOW = EXAMPLES / "nodes.yml"
 
 

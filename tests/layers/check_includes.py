@@ -7,8 +7,8 @@ import sys
 
 sys.dont_write_bytecode = True
 
-from layers import (EXTERNAL_MODULES_MAX, EXTERNAL_STACK, LAYERS, LINUX_INTERFACE, SIM_STACK, layer_of,  # noqa: E402
-                    sim_level_of)
+from layers import (FOLDER_MODULES_MAX, LAYERS, LINUX_INTERFACE, LINUX_STACK, PROGRAMS_STACK, SIM_STACK,  # noqa: E402
+                    layer_of, sim_level_of)
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 C_HEADERS_OF_CPP = re.compile(r"\w+")  # no dot, no slash: the standard library
@@ -51,26 +51,36 @@ def stack_reason(path, header):
     return f"sim/{SIM_STACK[own]} lies below sim/{SIM_STACK[other]}; move the shared declarations down"
 
 
-def external_reason(path, header):
-    """Why a file of sim/external may not include another one; None if it may."""
-    if layer_of(path) != "sim/external" or layer_of(header) != "sim/external":
+def programs_reason(path, header):
+    """Why a file of sim/programs may not include another one; None if it may."""
+    if layer_of(path) != "sim/programs" or layer_of(header) != "sim/programs":
         return None
-    own, (other, *rest) = pathlib.PurePosixPath(path).parts[2], header.split("/")[2:]
-    if own not in EXTERNAL_STACK or other not in EXTERNAL_STACK:
-        return "put the file into a folder of EXTERNAL_STACK in tests/layers/layers.py"
-    if EXTERNAL_STACK.index(other) > EXTERNAL_STACK.index(own):
-        return f"sim/external/{own} lies below sim/external/{other}; move the shared declarations down"
-    if other == "linux" and own != "linux" and "/".join(rest) not in LINUX_INTERFACE:
-        return f"other folders see only {', '.join(LINUX_INTERFACE)} of sim/external/linux"
+    own, other = pathlib.PurePosixPath(path).parts[2], header.split("/")[2]
+    if own not in PROGRAMS_STACK or other not in PROGRAMS_STACK:
+        return "put the file into a folder of PROGRAMS_STACK in tests/layers/layers.py"
+    if PROGRAMS_STACK.index(other) > PROGRAMS_STACK.index(own):
+        return f"sim/programs/{own} lies below sim/programs/{other}; move the shared declarations down"
+    return None
+
+
+def linux_reason(path, header):
+    """Why a file of the simulator may not include one of sim/linux; None if it may."""
+    if layer_of(path) not in ("sim/linux", "sim/programs") or layer_of(header) != "sim/linux":
+        return None
+    own, other = pathlib.PurePosixPath(path).parts[2], header.split("/")[2]
+    if layer_of(path) == "sim/programs" and other not in LINUX_STACK + LINUX_INTERFACE:
+        return f"sim/programs sees only {', '.join(LINUX_STACK + LINUX_INTERFACE)} of sim/linux"
+    if layer_of(path) == "sim/linux" and own in LINUX_STACK and other not in LINUX_STACK[:LINUX_STACK.index(own) + 1]:
+        return f"sim/linux/{own} lies below sim/linux/{other}; move the shared declarations down"
     return None
 
 
 def crowded_folders(files):
-    """Sentences, one for each folder of sim/external that has too many modules."""
-    modules = {path.with_suffix("") for path in files if layer_of(path) == "sim/external"}
+    """Sentences, one for each folder of sim/linux and sim/programs that has too many modules."""
+    modules = {path.with_suffix("") for path in files if layer_of(path) in ("sim/linux", "sim/programs")}
     counts = collections.Counter(module.parent for module in modules)
     return [f"{folder} has {count} modules; give a subject a folder of its own"
-            for folder, count in sorted(counts.items()) if count > EXTERNAL_MODULES_MAX]
+            for folder, count in sorted(counts.items()) if count > FOLDER_MODULES_MAX]
 
 
 def port_reason(path, header):
@@ -88,7 +98,8 @@ def check_file(root, path):
     for number, line in enumerate(text.splitlines(), start=1):
         match = INCLUDE.match(line)
         reason = match and (forbidden_reason(layer, match.group(1), match.group(2)) or stack_reason(path, match.group(2))
-                            or external_reason(path, match.group(2)) or port_reason(path, match.group(2)))
+                            or programs_reason(path, match.group(2)) or linux_reason(path, match.group(2))
+                            or port_reason(path, match.group(2)))
         if reason:
             found.append(f"{path}:{number}: forbidden include of {match.group(2)}: {reason}")
     return found

@@ -56,10 +56,10 @@ class IncludesTest(unittest.TestCase):
             ("sim/system/system.h", '#include "sim/client/session.h"'),
             ("sim/choice/stream.h", '#include "sim/scenario.pb.h"'),
             ("sim/unlisted/a.h", '#include "sim/base/strings.h"'),
-            ("sim/external/host/host.cc", '#include "sim/external/run/cluster.h"'),
-            ("sim/external/disk/names.cc", '#include "sim/external/linux/process.h"'),
-            ("sim/external/run/system.cc", '#include "sim/external/linux/files/paths.h"'),
-            ("sim/external/loose.cc", '#include "sim/external/base/text.h"'),
+            ("sim/programs/host/host.cc", '#include "sim/programs/run/cluster.h"'),
+            ("sim/linux/disk/names.cc", '#include "sim/linux/process.h"'),
+            ("sim/programs/run/system.cc", '#include "sim/linux/files/paths.h"'),
+            ("sim/programs/loose.cc", '#include "sim/programs/base/json.h"'),
             ("real/host/host.cc", '#include "sim/host.h"'),
             ("real/host/host.cc", '#include "checker/history/writer.h"'),
             ("checker/model.h", '#include "core/base/ids.h"'),
@@ -71,14 +71,14 @@ class IncludesTest(unittest.TestCase):
                 self.assertEqual(len(include(path, line)), 1)
 
     def test_a_crowded_folder(self):
-        files = [pathlib.PurePosixPath(f"sim/external/run/m{number}{suffix}")
-                 for number in range(layers.EXTERNAL_MODULES_MAX + 1) for suffix in (".h", ".cc")]
+        files = [pathlib.PurePosixPath(f"sim/programs/run/m{number}{suffix}")
+                 for number in range(layers.FOLDER_MODULES_MAX + 1) for suffix in (".h", ".cc")]
         self.assertEqual([1, 0], [len(check_includes.crowded_folders(it)) for it in (files, files[2:])])
 
     def test_allowed(self):
         for path, line in (
-            ("sim/external/run/system.cc", '#include "sim/external/linux/process.h"'),
-            ("sim/external/linux/time/timers.cc", '#include "sim/external/linux/threads/signals.h"'),
+            ("sim/programs/run/system.cc", '#include "sim/linux/process.h"'),
+            ("sim/linux/time/timers.cc", '#include "sim/linux/threads/signals.h"'),
             ("core/raft/raft.cc", '#include "core/base/ids.h"'),
             ("core/raft/raft.cc", '#include "core/raft/raft.h"'),
             ("core/raft/raft.cc", "#include <vector>"),

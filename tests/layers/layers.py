@@ -55,13 +55,15 @@ EVERYTHING = CORE + ("core", "sim", "sim/pawl", "real", "checker", "bench")
 SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world", "client", "run", "explore", "search",
              "isolation", "evidence", "cli", "workload")
 
-# The folders of sim/external, from the bottom up. Each may include those before it.
-EXTERNAL_STACK = ("base", "disk", "net", "requests", "linux", "host", "containers", "workloads", "clients",
-                  "maelstrom", "properties", "run", "cli")
-# The headers of sim/external/linux that the folders above it may include.
+# The folders of sim/programs, from the bottom up. Each may include those before it.
+PROGRAMS_STACK = ("base", "requests", "host", "containers", "workloads", "clients", "maelstrom", "properties", "run",
+                  "cli")
+# The folders of sim/linux below its kernel, from the bottom up.
+LINUX_STACK = ("base", "disk", "net")
+# The headers of that kernel that sim/programs may include.
 LINUX_INTERFACE = ("process.h", "container.h", "host_holds.h", "host_ipc.h", "site_call.h")
-# A folder of sim/external with more modules has more than one job.
-EXTERNAL_MODULES_MAX = 30
+# A folder of sim/linux or sim/programs with more modules has more than one job.
+FOLDER_MODULES_MAX = 30
 
 LAYERS = {
     "core/base": Layer(forbidden=IMPURE_HEADERS),
@@ -81,17 +83,24 @@ LAYERS = {
     "core/recovery": Layer(pawl=("core/base", "core/raft", "core/machine", "core/node", "core/wire"), forbidden=IMPURE_HEADERS),
     # The simulator serves any system; pawl is one of them, in a folder of its own.
     "sim/pawl": Layer(
-        pawl=CORE + ("sim", "sim/external", "checker"),
+        pawl=CORE + ("sim", "checker"),
         headers=("boost/context/",) + PROTOBUF + FMT + COMMAND_LINE,
         libraries=(r"Boost::(context|headers|boost)",) + PROTOBUF_LIB + FMT_LIB + COMMAND_LINE_LIB + THREADS_LIB,
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),
-    "sim/external": Layer(
-        pawl=("core/base", "core/unicode", "sim", "checker"),
+    "sim/main": Layer(pawl=("core/base", "sim", "sim/programs", "sim/pawl"), system=True, forbidden=UNORDERED_HEADERS),
+    "sim/linux": Layer(
+        pawl=("core/base", "core/unicode", "sim"),
+        headers=FMT,
+        libraries=FMT_LIB + (r"PkgConfig::seccomp", r"PkgConfig::capstone", r"PkgConfig::libdw"),
+        system=True,
+        forbidden=UNORDERED_HEADERS,
+    ),
+    "sim/programs": Layer(
+        pawl=("core/base", "core/unicode", "sim", "sim/linux", "checker"),
         headers=("boost/beast/http/", "openssl/") + PROTOBUF + FMT + JSON,
-        libraries=FMT_LIB + JSON_LIB
-        + (r"Boost::headers", r"OpenSSL::Crypto", r"PkgConfig::seccomp", r"PkgConfig::capstone", r"PkgConfig::libdw"),
+        libraries=FMT_LIB + JSON_LIB + (r"Boost::headers", r"OpenSSL::Crypto"),
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),
@@ -125,7 +134,7 @@ LAYERS = {
     # Other people's systems: they know what is installed, and nothing of pawl itself.
     "tests/package": Layer(pawl=("core/base", "core/clock", "sim", "checker"), headers=FMT),
     "tests": Layer(
-        pawl=EVERYTHING + ("tests", "sim/external"),
+        pawl=EVERYTHING + ("tests", "sim/linux", "sim/programs"),
         headers=REAL_HEADERS + PROTOBUF + FMT + COMMAND_LINE + JSON + TESTING,
         libraries=REAL_LIBS + PROTOBUF_LIB + FMT_LIB + COMMAND_LINE_LIB + JSON_LIB + THREADS_LIB
         + (r"GTest::\w+", r"rapidcheck(_gtest|_gmock)?"),

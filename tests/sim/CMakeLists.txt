@@ -12,14 +12,14 @@ pawl_test(sim_model_test model_test.cc LIBS pawl_under_test rapidcheck rapidchec
 set_tests_properties(sim_model_test PROPERTIES ENVIRONMENT "RC_PARAMS=max_success=300")
 pawl_test(sim_runs_test runs_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
 pawl_test(sim_any_system_test any_system_test.cc LIBS pawl_sim pawl_sim_scenario LABELS sim)
-pawl_test(sim_driver_history_test driver_history_test.cc LIBS pawl_sim_external LABELS sim)
+pawl_test(sim_driver_history_test driver_history_test.cc LIBS pawl_sim_programs LABELS sim)
 pawl_test(sim_whole_files_test whole_files_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
 pawl_exhaustive_case(sim_runs_test Runs.EveryShippedScenarioIsCleanAndNotEmpty)
 pawl_exhaustive_case(sim_whole_files_test WholeFiles.NoFlippedBitTakesAnythingAway)
 pawl_test(sim_search_test search/cause_test.cc search/minimize_test.cc LIBS pawl_under_test LABELS sim threads)
 pawl_test(sim_program_test program_test.cc LIBS pawl_under_test LABELS sim threads)
 if(NOT PAWL_SANITIZE)
-  pawl_test(sim_memory_test memory_test.cc ${CMAKE_SOURCE_DIR}/sim/pawl/memory.cc LIBS Threads::Threads LABELS sim)
+  pawl_test(sim_memory_test memory_test.cc ${CMAKE_SOURCE_DIR}/sim/main/memory.cc LIBS Threads::Threads LABELS sim)
 endif()
 add_dependencies(sim_program_test pawl-sim)
 
@@ -36,23 +36,23 @@ add_test(NAME sim_timeline_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/time
 set_tests_properties(sim_timeline_test PROPERTIES LABELS page TIMEOUT 300)
 add_subdirectory(explore)
 
-add_test(NAME sim_external_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/external_test.py $<TARGET_FILE:pawl-sim>
+add_test(NAME sim_external_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/programs/external_test.py $<TARGET_FILE:pawl-sim>
                                         Supervisor Errors)
-add_test(NAME sim_external_runs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/external_test.py $<TARGET_FILE:pawl-sim>
+add_test(NAME sim_external_runs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/programs/external_test.py $<TARGET_FILE:pawl-sim>
                                         Workloads Faults Commands)
-add_test(NAME sim_external_campaign COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/campaign_test.py $<TARGET_FILE:pawl-sim>)
+add_test(NAME sim_external_campaign COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/programs/campaign_test.py $<TARGET_FILE:pawl-sim>)
 set_tests_properties(sim_external_test PROPERTIES LABELS sim TIMEOUT 900 SKIP_RETURN_CODE 77)
 set_tests_properties(sim_external_runs sim_external_campaign PROPERTIES LABELS campaign TIMEOUT 3600 SKIP_RETURN_CODE 77)
 
 # external_test(NAME SCRIPT LABEL [CLASS...])
 function(external_test name script label)
-  add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/${script} $<TARGET_FILE:pawl-sim> ${ARGN})
+  add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/programs/${script} $<TARGET_FILE:pawl-sim> ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1800 SKIP_RETURN_CODE 77)
 endfunction()
 external_test(sim_supervisor_test supervisor_test.py sim Machine Disk)
 if(TARGET PkgConfig::seccomp)
   find_package(nlohmann_json REQUIRED)
-  pawl_program(call-table external/call_table.cc LIBS pawl_supervisor nlohmann_json::nlohmann_json)
+  pawl_program(call-table programs/call_table.cc LIBS pawl_supervisor nlohmann_json::nlohmann_json)
   external_test(sim_calls_test calls_test.py sim)
 endif()
 external_test(sim_supervisor_campaign supervisor_test.py campaign Slow)
@@ -108,7 +108,7 @@ external_test(sim_slow_runtimes_test runtimes_test.py clients Slow)
 
 # Static, because the simulator starts it thousands of times. It runs under the supervisor, so it has no sanitizer.
 find_package(nlohmann_json REQUIRED)
-pawl_program(raft-node external/raft_node.cc LIBS nlohmann_json::nlohmann_json)
+pawl_program(raft-node programs/raft_node.cc LIBS nlohmann_json::nlohmann_json)
 target_compile_options(raft-node PRIVATE -O1 -g0 -fno-sanitize=all
                        $<$<BOOL:${PAWL_FUZZ}>:-fno-sanitize-coverage=inline-8bit-counters,pc-table>)
 target_link_options(raft-node PRIVATE -static -fno-sanitize=all)

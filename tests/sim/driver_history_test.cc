@@ -1,9 +1,9 @@
-#include "sim/external/run/driver_history.h"
+#include "sim/programs/run/driver_history.h"
 
 #include <gtest/gtest.h>
 
 #include "checker/history/event_reader.h"
-#include "sim/external/base/cannot_simulate.h"
+#include "sim/linux/base/cannot_simulate.h"
 
 namespace pawl::sim::external {
 namespace {

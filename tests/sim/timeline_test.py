@@ -263,7 +263,7 @@ def check_idle_time_and_cuts(html):
 
 def check_real_programs(pawl_sim):
     """The page of each kind of real program opens at its violation. The services' host has a lane only if it is used."""
-    examples = os.path.join(os.path.dirname(PROBE), "../../sim/external/examples")
+    examples = os.path.join(os.path.dirname(PROBE), "../../sim/examples/nodes")
     asks_service = ("import json, sys; me = json.loads(input())['dest']; print(json.dumps({'src': me, 'dest': 'lin-kv', "
                     "'body': {'type': 'read', 'key': 1, 'msg_id': 1}}), flush=True); input(); sys.exit(1)")
     listens = json.dumps("exec /usr/bin/python3 -c 'import socket; s = socket.create_server((str(), 80)); s.accept(); s.accept()'")

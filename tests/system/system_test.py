@@ -10,7 +10,7 @@ import sys
 
 sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "sim/external"))
+sys.path.insert(0, str(HERE.parent / "sim/programs"))
 
 from harness import EXAMPLES, SIM, SimTest, main  # noqa: E402
 
@@ -111,7 +111,7 @@ class Regressions(Scenarios):
 
 class OwnApplication(SimTest):
     def test_a_missing_idempotency_key_is_found(self):
-        shutil.copytree(EXAMPLES / "servers", self.directory, dirs_exist_ok=True)
+        shutil.copytree(EXAMPLES / "applications", self.directory, dirs_exist_ok=True)
         self.environment["PATH"] = f"{BIN}:{self.environment['PATH']}"
         self.sim("run invoices.textproto --runs 20 --stop --no-evidence", code=1, says="not linearizable")
         scenario = self.directory / "invoices.textproto"

@@ -1,0 +1,78 @@
+#pragma once
+// The kernel that a program sees: the parts that answer its system calls. Each uses only those above it.
+
+#include "sim/linux/descriptors/copies.h"
+#include "sim/linux/descriptors/polling.h"
+#include "sim/linux/descriptors/transfers.h"
+#include "sim/linux/files/async_io.h"
+#include "sim/linux/files/file_attributes.h"
+#include "sim/linux/files/file_locks.h"
+#include "sim/linux/files/file_names.h"
+#include "sim/linux/files/listings.h"
+#include "sim/linux/files/named_pipes.h"
+#include "sim/linux/machine/resource_limits.h"
+#include "sim/linux/machine/scheduling.h"
+#include "sim/linux/machine/system_files.h"
+#include "sim/linux/memory/semaphores.h"
+#include "sim/linux/memory/shared_segments.h"
+#include "sim/linux/threads/processes.h"
+#include "sim/linux/threads/trap_signal.h"
+#include "sim/linux/time/cpu_clocks.h"
+
+namespace pawl::sim::external {
+
+struct Kernel {
+  Kernel(const ProcessSetup& setup, ProcessDisk& disk);
+
+  /// Treats the thread's call as its row in call_table.h says.
+  void handle_call(Thread& thread);
+
+  /// May be null.
+  const NetworkedHost* host;
+  /// A program that is on no host shares its System V objects with nobody.
+  HostIpc own_ipc;
+  HostIpc& ipc = host != nullptr ? host->ipc : own_ipc;
+  SharedImage image;
+  Streams streams;
+  Tracer tracer;
+  ThreadTable threads;
+  VirtualClock clock{image.data()};
+  CpuClocks cpu_clocks{threads, clock};
+  Machine machine;
+  Scheduling scheduling;
+  IoWaits waits{threads, clock};
+  Futexes futexes{threads, clock};
+  Signals signals{tracer, threads, clock, host != nullptr ? kHostUser : getuid()};
+  TrapSignal trap_signal{tracer};
+  Family family{threads, waits, signals};
+  Timers timers{tracer, threads, clock, signals};
+  SharedSegments segments{ipc, tracer, threads};
+  Semaphores semaphores{ipc, threads, waits};
+  Descriptors descriptors;
+  Paths paths;
+  MappedWrites mapped_writes;
+  Files files;
+  FileAttributes attributes;
+  FileNames names;
+  FileStatus status;
+  Listings listings;
+  FileLocks locks{tracer, threads, waits};
+  NamedPipes pipes{ipc, tracer, threads, waits, paths};
+  FileWatches watches;
+  AsyncIo async_io{{tracer, threads, waits, descriptors, files}};
+  ProcFiles proc_files;
+  SystemFiles system_files;
+  /// Used only on a networked host.
+  LocalSockets local_sockets;
+  Datagrams datagrams{{tracer, threads, clock, waits, descriptors, host}};
+  Copies copies{{tracer, threads, clock, waits, descriptors, files, host}};
+  Sockets sockets;
+  Transfers transfers{
+      {tracer, threads, waits, descriptors, streams, files, machine, sockets, signals, watches, timers}};
+  Polling polling{tracer, clock, waits, signals, descriptors, streams};
+  Instructions instructions{tracer, clock, machine};
+  Loader loader{tracer, image, machine, instructions};
+  Processes processes;
+};
+
+}  // namespace pawl::sim::external

@@ -1,0 +1,59 @@
+# Unmodified programs, which speak Maelstrom's protocol or TCP, as systems under test of pawl-sim.
+# docs/internals/supervisor.md is a map of the folders.
+find_package(nlohmann_json REQUIRED)
+find_package(OpenSSL REQUIRED)
+
+add_sources(requests requests conversation http mysql payload postgres redis request_kinds transcript turns)
+pawl_library(pawl_sim_requests ${requests} LIBS pawl_sim_workloads Boost::headers)
+
+if(TARGET PkgConfig::seccomp)
+  # Programs under test load it, so it takes none of this build's flags.
+  set(voidstar ${CMAKE_CURRENT_BINARY_DIR}/libvoidstar.so)
+  add_custom_command(OUTPUT ${voidstar} VERBATIM
+                     COMMAND ${CMAKE_C_COMPILER} -O1 -s -shared -fPIC -nostdlib -fno-stack-protector
+                             -Wl,-soname,libvoidstar.so,-z,max-page-size=4096 -o ${voidstar} host/voidstar.c
+                     DEPENDS host/voidstar.c WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+endif()
+
+# What each message and each call of a client passes through.
+add_sources(messages base json)
+add_sources(messages workloads bank_workload client_workload committed_offsets eventual_workloads history kafka_workload
+            key_workloads lock_workload message queue_workload stateless_workloads workload)
+add_sources(messages clients client_protocol)
+add_sources(messages maelstrom node_channel router services setup_messages storm_watch)
+add_sources(messages host detector_reports hint)
+pawl_library(pawl_sim_workloads ${messages} LIBS pawl_sim pawl_sim_text nlohmann_json::nlohmann_json)
+
+file(GLOB embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} clients/shipped/*.py properties/*.py
+     ../examples/applications/*.* ../examples/clusters/* ../examples/servers/*.*)
+set(embedded_source ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc)
+add_custom_command(OUTPUT ${embedded_source} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} "-DFILES=${embedded}" -DOUTPUT=${embedded_source} -P base/embed_files.cmake
+                   DEPENDS ${embedded} base/embed_files.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set(voidstar_source ${CMAKE_CURRENT_BINARY_DIR}/voidstar_library.cc)
+add_custom_command(OUTPUT ${voidstar_source} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} -DLIBRARY=${voidstar} -DOUTPUT=${voidstar_source} -P host/embed_voidstar.cmake
+                   DEPENDS ${voidstar} host/embed_voidstar.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+pawl_library(pawl_sim_embedded ${embedded_source} ${voidstar_source})
+
+# What each step of a host passes through.
+add_sources(hosts host antithesis container_root gap_list host host_machine host_record running_command templates thread_choices)
+pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor)
+
+add_sources(rest host disk_cache file_copies preparation real_inputs)
+add_sources(rest containers compose_file container_setup image_files image_store test_templates)
+add_sources(rest clients client_pipe shipped_clients)
+add_sources(rest properties evaluation property_schedule)
+add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites http_calls
+            leader_watch loss_log member_watch own_limits property_host property_results request_sites run_holds
+            run_results run_style server_guide service_watch site_nemesis site_table strike_log system test_commands
+            test_composer traffic workload_run)
+add_sources(rest cli cluster_reader command command_line compose_servers consistency_models flags host_directories
+            init_verb node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
+pawl_library(pawl_sim_programs ${rest}
+  LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
+       pawl_sim_scenario OpenSSL::Crypto)
+# It instantiates the simulator's templates, which is most of the compile time.
+set_source_files_properties(run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# The programs' processes take nearly all of the time.
+pawl_cold_library(pawl_sim_programs)

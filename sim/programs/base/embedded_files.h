@@ -1,0 +1,21 @@
+#pragma once
+// The files that pawl-sim carries with it: the shipped clients, and the scenarios of
+// servers. No two have the same name.
+
+#include <span>
+#include <string_view>
+
+namespace pawl::sim::external {
+
+struct ExampleFile {
+  /// Such as "clients/shipped/redis_client.py".
+  std::string_view path;
+  std::string_view text;
+
+  std::string_view name() const { return path.substr(path.rfind('/') + 1); }
+};
+
+/// In the order of their paths.
+std::span<const ExampleFile> example_files();
+
+}  // namespace pawl::sim::external

@@ -1,0 +1,16 @@
+#pragma once
+// A node can change only its own disk. So an argument that names a real directory either names the node's
+// data, which moves to that disk, or something that it reads, such as its code. A trial start tells which.
+
+#include <string>
+#include <vector>
+
+#include "sim/programs/run/cluster.h"
+
+namespace pawl::sim::external {
+
+/// `command` is what the user typed for the cluster's node. Prints a note for each argument that moves.
+/// Returns a complaint, or nothing.
+std::string place_node_directories(const std::vector<std::string>& command, Cluster& cluster);
+
+}  // namespace pawl::sim::external

@@ -1,0 +1,221 @@
+#include "sim/programs/cli/scenario.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "sim/base/strings.h"
+#include "sim/cli/complain.h"
+#include "sim/cli/each_site.h"
+#include "sim/programs/cli/cluster_reader.h"
+#include "sim/programs/cli/command.h"
+#include "sim/programs/cli/consistency_models.h"
+#include "sim/programs/cli/node_directories.h"
+#include "sim/programs/host/preparation.h"
+#include "sim/programs/maelstrom/setup_messages.h"
+#include "sim/programs/run/system.h"
+#include "sim/scenario.pb.h"
+#include "sim/scenario/text.h"
+
+namespace pawl::sim::external {
+namespace {
+
+bool has_server_blocks(const proto::PlainScenario& scenario) {
+  return !scenario.server().empty() || !scenario.driver().empty() || scenario.has_setup() ||
+         scenario.has_check() || !scenario.action().empty() || !scenario.compose().empty();
+}
+
+PlainWords words_for(const proto::PlainScenario& scenario) {
+  return has_server_blocks(scenario) ? server_words() : node_words();
+}
+
+std::expected<proto::PlainScenario, std::string> read_scenario_message(const std::string& path) {
+  const auto text = read_text(path);
+  if (!text) return std::unexpected(text.error());
+  proto::PlainScenario message;
+  google::protobuf::TextFormat::ParseInfoTree places;
+  if (auto parsed = parse_text(path, *text, message, places); !parsed) return std::unexpected(parsed.error());
+  // Checked now, while errors can still name lines of the file.
+  const std::string clients = message.clients().empty() && !has_server_blocks(message)
+                                  ? fmt::format("\nclients {{ script: \"{}\" }}", kScriptName)
+                                  : "";
+  if (auto checked = PlainScenario::parse(path, *text + clients, words_for(message)); !checked)
+    return std::unexpected(checked.error());
+  return message;
+}
+
+std::string knob_complaint(const proto::Knob& knob, const WorkloadKind& workload) {
+  const std::string& name = knob.name();
+  const bool is_about_keys = name == kKeyCountKnob.name || name == kWritesPerKeyKnob.name;
+  const bool is_about_transactions = name == kTransactionLengthKnob.name;
+  if ((is_about_keys && workload.key_count == 0) || (is_about_transactions && !workload.has_transactions()))
+    return fmt::format("{} does not apply to the {} workload", name, workload.name);
+  const std::int64_t least = is_about_keys || is_about_transactions ? 1 : 0;
+  std::int64_t most = 1'000;
+  if (name == kWritesPerKeyKnob.name || name == kAvailabilityKnob.name) most = 1'000'000;
+  if (name == kTimeoutKnob.name || name == kSettleKnob.name) most = 60'000;
+  if (name == kSilentNodesKnob.name) most = 1;
+  if (knob.min() >= least && knob.max() <= most) return {};
+  return fmt::format("knob: {} must be between {} and {}", name, least, most);
+}
+
+std::string settings_complaint(const proto::PlainScenario& scenario) {
+  if (!scenario.has_workload()) return "external nodes need --workload, one of: " + workload_names();
+  const WorkloadKind* workload = find_workload_kind(scenario.workload());
+  if (workload == nullptr) return workload_complaint(scenario.workload());
+  if (scenario.command().empty()) return "no program to run as the nodes; add `-- COMMAND`";
+  if (scenario.has_topology() && !workload->has_topology())
+    return "a topology applies only to the broadcast workload";
+  if (scenario.has_topology() && !topology_complaint(scenario.topology()).empty())
+    return topology_complaint(scenario.topology());
+  if (scenario.has_consistency_models() && !workload->has_transactions())
+    return "consistency models apply only to the transaction workloads";
+  if (!scenario.disk().lazy_ms().empty() || !scenario.network().wire_round_trip_permille().empty())
+    return "lazy_ms and wire_round_trip_permille do not apply to external nodes";
+  for (const proto::Knob& knob : scenario.knob())
+    if (std::string complaint = knob_complaint(knob, *workload); !complaint.empty()) return complaint;
+  return {};
+}
+
+std::expected<Cluster, std::string> node_cluster_of(const proto::PlainScenario& scenario) {
+  if (std::string complaint = settings_complaint(scenario); !complaint.empty())
+    return std::unexpected(complaint);
+  auto program = resolve_command({scenario.command().begin(), scenario.command().end()});
+  if (!program) return std::unexpected(program.error());
+  const WorkloadKind* workload = find_workload_kind(scenario.workload());
+  Cluster cluster;
+  cluster.nodes = NodeSetup{std::move(*program)};
+  if (workload->has_topology())
+    cluster.nodes->topology =
+        scenario.has_topology() ? scenario.topology() : std::string(kTopologies.front());
+  cluster.workload = DriverWorkload{workload};
+  cluster.model = workload->checker_model;
+  if (!scenario.has_consistency_models()) return cluster;
+  const auto level = strongest_level(split_list(scenario.consistency_models()));
+  if (!level) return std::unexpected(level.error());
+  if (!level->unchecked_model.empty())
+    warn(fmt::format("the checker has no {}, so it checks only {}", level->unchecked_model, level->name));
+  cluster.model += " --level " + level->name;
+  return cluster;
+}
+
+/// A file that needs no flags, with the choices last as text_with() expects.
+std::string complete_text(proto::PlainScenario scenario) {
+  proto::PlainScenario choices;
+  if (scenario.has_choices()) choices.set_choices(scenario.choices());
+  scenario.clear_choices();
+  std::string text;
+  std::string choices_text;
+  google::protobuf::TextFormat::PrintToString(scenario, &text);
+  google::protobuf::TextFormat::Printer().PrintFieldValueToString(
+      choices, choices.GetDescriptor()->FindFieldByName("choices"), -1, &choices_text);
+  return choices.has_choices() ? fmt::format("{}choices: {}\n", text, choices_text) : text;
+}
+
+}  // namespace
+
+bool is_external_scenario(const std::string& text) {
+  proto::PlainScenario message;
+  google::protobuf::TextFormat::ParseInfoTree places;
+  // A file with a mistake should get the error of the schema that it was written for. The message then has
+  // the fields before the mistake, and the text must show the others.
+  const bool is_parsed = parse_text({}, text, message, places).has_value();
+  if (message.has_workload() || !message.command().empty() || has_server_blocks(message)) return true;
+  if (is_parsed) return false;
+  return ('\n' + text).contains("\nworkload:") || ('\n' + text).contains("\ncommand:") ||
+         ('\n' + text).contains("\nserver {") || ('\n' + text).contains("\ndriver {") ||
+         ('\n' + text).contains("\naction {") || ('\n' + text).contains("\ncompose:");
+}
+
+std::expected<ScenarioFile, std::string> read_external_scenario(const std::string& path, const Flags& flags,
+                                                                const std::filesystem::path& scratch) {
+  auto message = path.empty() ? default_scenario(flags) : read_scenario_message(path);
+  if (!message) return std::unexpected(message.error());
+  const auto refuse = [&](const std::string& why) {
+    return std::unexpected((path.empty() ? "" : path + ": ") + single_line(why));
+  };
+  const bool has_servers = has_server_blocks(*message);
+  if (!has_servers)
+    apply_node_flags(flags, *message);
+  else if (const std::string rest = shell_words_of(apply_server_flags(flags, *message)); !rest.empty())
+    return refuse("these flags do not apply to real servers: " + rest);
+  const std::filesystem::path directory = std::filesystem::absolute(path.empty() ? "." : path).parent_path();
+  proto::PlainScenario saved = *message;
+  resolve_files(*message, directory);
+  auto cluster = has_servers ? cluster_of(*message, scratch) : node_cluster_of(*message);
+  if (!cluster) return refuse(cluster.error());
+  if (!cluster->images.empty()) saved.set_recorded_images(cluster->images);
+  const auto text_for_file = [saved, directory](const ChoiceList& choices, const std::string& file) {
+    proto::PlainScenario moved = saved;
+    move_files(moved, {.from = directory, .to = std::filesystem::absolute(file).parent_path()});
+    return text_with(complete_text(moved), choices);
+  };
+  // As in Maelstrom, it is usual to ask for nodes without faults. That needs no warning.
+  if (!has_servers) cluster->has_faults = !flags.nemesis.empty();
+  cluster->scratch = scratch;
+  cluster->keep = flags.keep;
+  cluster->counts_functions = flags.wants_coverage;
+  if (const std::string complaint = read_shared_fields(*message, *cluster); !complaint.empty())
+    return refuse(complaint);
+  // Faults at given sites make one of the runs of each_site, as in a saved failure.
+  const EachSiteRequest each_site{message->each_site() && message->at_site().empty(), message->site_faults(),
+                                  message->site_visits(), message->site_depth(), message->site_filter()};
+  if (const std::string complaint = complaint_about(each_site); !complaint.empty()) return refuse(complaint);
+  if (!message->each_site() && (message->has_site_faults() || message->has_site_visits() ||
+                                message->has_site_depth() || message->has_site_filter()))
+    return refuse("site_faults, site_visits, site_depth and site_filter require `each_site: true`");
+  const auto scenario = PlainScenario::parse({}, complete_text(*message), words_for(*message));
+  // Only flags can have spoilt it, so the position in the generated text would not help.
+  if (!scenario) return refuse(scenario.error().substr(scenario.error().find(' ') + 1));
+  if (cluster->nodes) {
+    const std::string complaint =
+        place_node_directories({message->command().begin(), message->command().end()}, *cluster);
+    if (!complaint.empty()) return refuse(complaint);
+  }
+  auto disks = prepare_disks(*cluster);
+  if (!disks) return refuse(disks.error());
+  cluster->first_disks = std::move(*disks);
+  Flags for_replay = flags;
+  for_replay.wants_coverage = false;
+  if (cluster->images != message->recorded_images()) for_replay.recorded_images = cluster->images;
+  std::string arguments = shell_words_of(for_replay);
+  if (!path.empty() && !arguments.empty()) arguments.insert(0, shell_word(path) + ' ');
+  ScenarioFile file =
+      scenario_file(path.empty() ? flags.workload : path,
+                    cluster_runs(*scenario, std::make_shared<const Cluster>(std::move(*cluster))), *scenario);
+  file.arguments = std::move(arguments);
+  file.has_marks = false;
+  file.text_for_file = text_for_file;
+  file.has_core_files = file.has_sites = true;
+  file.each_site = each_site;
+  file.has_default_campaign = message->at_site().empty() && !message->has_choices();
+  return file;
+}
+
+std::string workload_names() {
+  std::vector<std::string_view> names;
+  for (const WorkloadKind& kind : workload_kinds()) names.push_back(kind.name);
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+std::string workload_complaint(const std::string& name) {
+  if (find_workload_kind(name) != nullptr) return {};
+  return fmt::format("there is no workload '{}'; the workloads are: {}", name, workload_names());
+}
+
+std::string topology_complaint(const std::string& name) {
+  if (std::ranges::count(kTopologies, name) > 0) return {};
+  return fmt::format("there is no topology '{}'; the topologies are: {}", name, fmt::join(kTopologies, ", "));
+}
+
+std::vector<std::string> split_list(const std::string& list) {
+  std::vector<std::string> items;
+  std::istringstream in(list);
+  for (std::string item; std::getline(in >> std::ws, item, ',');)
+    items.push_back(item.substr(0, item.find_last_not_of(' ') + 1));
+  return items;
+}
+
+}  // namespace pawl::sim::external

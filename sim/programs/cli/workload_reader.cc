@@ -1,0 +1,143 @@
+#include "sim/programs/cli/workload_reader.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+
+#include "sim/base/strings.h"
+#include "sim/programs/cli/consistency_models.h"
+#include "sim/programs/clients/shipped_clients.h"
+#include "sim/scenario.pb.h"
+
+namespace pawl::sim::external {
+namespace {
+
+/// 20 MiB begin a new log file in most servers, and 70 make the others compact or take a snapshot.
+constexpr std::array<std::uint32_t, 16> kUsualBulkMib{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 20, 70};
+constexpr std::uint32_t kBulkMibMax = 1'024;
+constexpr std::uint32_t kDriverTimeMsMax = 60'000;
+
+std::string numbers_complaint(const proto::Driver& driver) {
+  const auto is_time = [](std::uint32_t ms) { return ms >= 1 && ms <= kDriverTimeMsMax; };
+  if (!is_time(driver.timeout_ms()) || !is_time(driver.interval_ms()))
+    return fmt::format("timeout_ms and interval_ms must be between 1 and {}", kDriverTimeMsMax);
+  if (std::any_of(driver.bulk_mb().begin(), driver.bulk_mb().end(),
+                  [](std::uint32_t size) { return size > kBulkMibMax; }))
+    return fmt::format("bulk_mb must be at most {}", kBulkMibMax);
+  if (driver.has_final_timeout_ms() && driver.final_timeout_ms() == 0)
+    return "final_timeout_ms must be at least 1";
+  return driver.count() == 0 ? "a workload needs a count of at least 1" : "";
+}
+
+std::expected<const WorkloadKind*, std::string> kind_of_driver(const proto::Driver& driver) {
+  std::vector<std::string_view> names;
+  for (const WorkloadKind& kind : server_workload_kinds()) {
+    if (kind.name == driver.workload()) return &kind;
+    names.push_back(kind.name);
+  }
+  const std::string fault =
+      driver.has_workload() ? fmt::format("there is no workload {:?}", driver.workload()) : "name a workload";
+  return std::unexpected(fmt::format("{}; the workloads are: {}", fault, fmt::join(names, ", ")));
+}
+
+std::expected<std::string, std::string> model_of_driver(const proto::Driver& driver,
+                                                        const WorkloadKind& kind) {
+  const bool has_levels = kind.name == "list-append";
+  if (driver.has_level() && (!has_levels || driver.has_model()))
+    return std::unexpected("level applies only to list-append, and not beside a model");
+  if (driver.has_model() && kind.checker_model.empty())
+    return std::unexpected(fmt::format("the {} workload takes no model", kind.name));
+  if (driver.has_model()) return driver.model();
+  if (!has_levels) return std::string(kind.checker_model);
+  const auto level = strongest_level({driver.has_level() ? driver.level() : "serializable"});
+  if (!level) return std::unexpected(level.error());
+  if (!level->unchecked_model.empty())
+    return std::unexpected(fmt::format("the checker has no level {}; the nearest below it is {}",
+                                       level->unchecked_model, level->name));
+  return fmt::format("{} --level {}", kind.checker_model, level->name);
+}
+
+/// Returns what is wrong, or an empty string.
+std::string use_shipped_client(const ShippedClient& client, const proto::Driver& driver,
+                               WorkloadBlock& block) {
+  if (std::ranges::count(client.workloads, driver.workload()) == 0)
+    return fmt::format("the {} client has no workload {}; it has: {}", client.name, driver.workload(),
+                       fmt::join(client.workloads, ", "));
+  const auto python = python_for(client);
+  if (!python) return python.error();
+  // Looking for installed packages is a third of Python's start. A user's copy may need them.
+  const bool needs_packages =
+      !client.module.empty() || !driver.files().empty() || !driver.templates().empty();
+  block.command = fmt::format("exec {}{} {}{}", shell_word(*python), needs_packages ? "" : " -S", client.file,
+                              driver.client().substr(client.name.size()));
+  block.files = client_files();
+  return {};
+}
+
+/// Returns what is wrong, or an empty string.
+std::string add_replicas(const proto::Driver& driver, DriverWorkload& workload) {
+  if (driver.replicas().empty()) return {};
+  if (!workload.kind->can_read_replicas())
+    return fmt::format("the {} workload takes no replicas", workload.kind->name);
+  for (const std::string& name : driver.replicas()) std::erase(workload.servers, name);
+  if (workload.servers.empty()) return "replicas: no server is left for the writes";
+  workload.servers.insert(workload.servers.end(), driver.replicas().begin(), driver.replicas().end());
+  workload.replica_count = static_cast<std::uint32_t>(driver.replicas_size());
+  return {};
+}
+
+std::string missing_client_complaint() {
+  std::vector<std::string> names;
+  for (const ShippedClient& client : shipped_clients()) names.push_back(client.name);
+  return fmt::format("a workload needs a client: a command, or one of {}", fmt::join(names, ", "));
+}
+
+}  // namespace
+
+bool has_workload_fields(const proto::Driver& driver) {
+  return driver.has_workload() || driver.has_client() || driver.has_level() || !driver.servers().empty() ||
+         !driver.replicas().empty() || driver.has_interval_ms() || !driver.bulk_mb().empty() ||
+         driver.has_final_timeout_ms();
+}
+
+std::expected<WorkloadBlock, std::string> read_workload_block(const proto::Driver& driver,
+                                                              const std::vector<std::string>& first_servers) {
+  if (driver.has_command())
+    return std::unexpected(
+        "workload, client, level, servers, replicas, interval_ms, bulk_mb and final_timeout_ms do not "
+        "apply beside a command");
+  if (driver.has_endless()) return std::unexpected("endless applies only to a command");
+  const auto kind = kind_of_driver(driver);
+  if (!kind) return std::unexpected(kind.error());
+  if (driver.client().empty()) return std::unexpected(missing_client_complaint());
+  if (std::string complaint = numbers_complaint(driver); !complaint.empty())
+    return std::unexpected(complaint);
+  const auto model = model_of_driver(driver, **kind);
+  if (!model) return std::unexpected(model.error());
+  WorkloadBlock block{.workload = {.kind = *kind,
+                                   .servers = {driver.servers().begin(), driver.servers().end()},
+                                   .timeout = milliseconds(driver.timeout_ms()),
+                                   .interval = milliseconds(driver.interval_ms()),
+                                   .bulk_mib = {driver.bulk_mb().begin(), driver.bulk_mb().end()}},
+                      .model = *model,
+                      .command = driver.client(),
+                      .files = {}};
+  if (driver.has_final_timeout_ms()) block.workload.final_timeout = milliseconds(driver.final_timeout_ms());
+  if (driver.servers().empty()) block.workload.servers = first_servers;
+  if (std::string complaint = add_replicas(driver, block.workload); !complaint.empty())
+    return std::unexpected(complaint);
+  const std::optional<ShippedClient> shipped = shipped_client_of(driver.client());
+  if (shipped)
+    if (std::string complaint = use_shipped_client(*shipped, driver, block); !complaint.empty())
+      return std::unexpected(complaint);
+  // Bulk data is written to registers. The HTTP client has only the operations that it has templates for.
+  const bool has_registers = driver.workload().ends_with("register") || (shipped && shipped->name != "http");
+  if (driver.bulk_mb().empty())
+    block.workload.bulk_mib.assign(kUsualBulkMib.begin(),
+                                   kUsualBulkMib.begin() + (has_registers ? kUsualBulkMib.size() : 1));
+  return block;
+}
+
+}  // namespace pawl::sim::external

@@ -1,0 +1,32 @@
+#pragma once
+// Reads a driver block that names a workload and a client.
+
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "sim/programs/run/cluster.h"
+
+namespace pawl::sim::proto {
+class Driver;
+}
+
+namespace pawl::sim::external {
+
+struct WorkloadBlock {
+  /// Without its drivers' numbers.
+  DriverWorkload workload;
+  /// As Cluster::model.
+  std::string model;
+  /// What the drivers' hosts run, and the files that it needs beyond those of the block.
+  std::string command;
+  std::vector<CopiedFile> files;
+};
+
+/// Whether the block has any field that belongs to a workload.
+bool has_workload_fields(const proto::Driver& driver);
+/// `first_servers` are the hosts of the first server block. The error says what is wrong with the block.
+std::expected<WorkloadBlock, std::string> read_workload_block(const proto::Driver& driver,
+                                                              const std::vector<std::string>& first_servers);
+
+}  // namespace pawl::sim::external

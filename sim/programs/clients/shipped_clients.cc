@@ -1,0 +1,92 @@
+#include "sim/programs/clients/shipped_clients.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <sstream>
+
+#include "sim/programs/base/embedded_files.h"
+
+namespace pawl::sim::external {
+namespace {
+
+constexpr std::string_view kClientsDirectory = "clients/shipped/";
+
+/// What follows `# NAME: ` on a line of the text; empty if there is no such line.
+std::string header_of(std::string_view text, std::string_view name) {
+  const std::string start = fmt::format("\n# {}: ", name);
+  const std::size_t at = text.find(start);
+  if (at == std::string_view::npos) return {};
+  text.remove_prefix(at + start.size());
+  return std::string(text.substr(0, text.find('\n')));
+}
+
+std::vector<std::string> words_in(const std::string& text) {
+  std::vector<std::string> words;
+  std::istringstream in(text);
+  for (std::string word; in >> word;) words.push_back(word);
+  return words;
+}
+
+/// The first line that a shell command prints.
+std::string first_line_of(const std::string& command) {
+  // NOLINTNEXTLINE(cert-env33-c): the command is ours, and the shell searches PATH.
+  std::FILE* const output = popen(command.c_str(), "r");
+  if (output == nullptr) return {};
+  std::array<char, 4096> buffer{};
+  const std::string text(buffer.data(), std::fread(buffer.data(), 1, buffer.size(), output));
+  pclose(output);
+  return text.substr(0, text.find('\n'));
+}
+
+}  // namespace
+
+std::vector<ShippedClient> shipped_clients() {
+  std::vector<ShippedClient> clients;
+  for (const ExampleFile& file : example_files()) {
+    if (!file.path.starts_with(kClientsDirectory)) continue;
+    const std::string port = header_of(file.text, "Port");
+    const std::string needs = header_of(file.text, "Needs");
+    const std::size_t comma = needs.find(", ");
+    for (const std::string& name : words_in(header_of(file.text, "Names")))
+      clients.push_back({.name = name,
+                         .file = std::string(file.name()),
+                         .workloads = words_in(header_of(file.text, "Workloads")),
+                         .port = static_cast<std::uint16_t>(port.empty() ? 0 : std::stoul(port)),
+                         .module = needs.substr(0, comma),
+                         .remedy = needs.empty() ? "" : needs.substr(comma + 2)});
+  }
+  return clients;
+}
+
+std::optional<ShippedClient> shipped_client_of(std::string_view command) {
+  for (ShippedClient& client : shipped_clients())
+    if (command.substr(0, command.find(' ')) == client.name) return std::move(client);
+  return std::nullopt;
+}
+
+std::expected<std::string, std::string> python_for(const ShippedClient& client) {
+  // Debian's packages are only for its own Python, which need not be the first on PATH. A version manager's
+  // script would be slow to simulate, so the interpreter names itself.
+  for (const char* python : {"python3", "/usr/bin/python3"}) {
+    std::string path = first_line_of(
+        fmt::format("cd / && {} -B -c 'import sys, {}; print(sys.executable)' 2>/dev/null </dev/null", python,
+                    client.module.empty() ? "json" : client.module));
+    if (!path.empty()) return path;
+  }
+  if (client.module.empty()) return std::unexpected(fmt::format("the {} client needs python3", client.name));
+  return std::unexpected(fmt::format("the {} client needs the Python module {}; install {}", client.name,
+                                     client.module, client.remedy));
+}
+
+std::vector<CopiedFile> client_files() {
+  std::vector<CopiedFile> files;
+  for (const ExampleFile& file : example_files())
+    if (file.path.starts_with(kClientsDirectory))
+      files.push_back({std::string(file.name()), std::string(file.text), 0644});
+  return files;
+}
+
+}  // namespace pawl::sim::external

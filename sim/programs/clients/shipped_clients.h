@@ -1,0 +1,36 @@
+#pragma once
+// The client programs that come with pawl-sim. Each is a Python file whose header says what it can do.
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sim/linux/disk/copied_file.h"
+
+namespace pawl::sim::external {
+
+struct ShippedClient {
+  std::string name;
+  std::string file;
+  /// The first is its default.
+  std::vector<std::string> workloads;
+  /// The server's usual one; 0 if there is none.
+  std::uint16_t port = 0;
+  /// What it imports beyond Python's own library, and how to get that. Both may be empty.
+  std::string module;
+  std::string remedy;
+};
+
+std::vector<ShippedClient> shipped_clients();
+/// The client that the first word of this command names, if it does.
+std::optional<ShippedClient> shipped_client_of(std::string_view command);
+
+/// The path of a Python that has the client's library. The error is one line that says what to install.
+std::expected<std::string, std::string> python_for(const ShippedClient& client);
+/// The files of all clients, for a driver's host.
+std::vector<CopiedFile> client_files();
+
+}  // namespace pawl::sim::external

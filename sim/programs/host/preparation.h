@@ -1,0 +1,33 @@
+#pragma once
+// Runs a server's commands alone on its host, without faults and with a fixed seed. So the disk that a
+// `prepare` command leaves is the same whenever the scenario is read.
+
+#include <cstdint>
+#include <expected>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/linux/disk/disk_image.h"
+#include "sim/programs/host/host_setup.h"
+
+namespace pawl::sim::external {
+
+/// The first disk of each host, in the order of HostSet::hosts. The error says which command has failed.
+std::expected<std::vector<DiskImage>, std::string> prepare_disks(const HostSet& cluster);
+
+struct ServerTrial {
+  std::set<std::uint16_t> ports;
+  /// The files that it has made or changed, with their directory.
+  std::set<std::string> files;
+  /// As GapList::text().
+  std::string gaps;
+};
+
+/// Starts the first server on its first disk, and watches it until it listens. The error says why it did not.
+std::expected<ServerTrial, std::string> try_first_server(const HostSet& cluster);
+
+/// Starts the first node on an empty disk, and gives it this line. Returns whether it prints anything.
+bool does_node_answer(const HostSet& cluster, const std::string& line);
+
+}  // namespace pawl::sim::external

@@ -1,0 +1,24 @@
+#pragma once
+// Maelstrom's services: the key/value stores lin-kv, seq-kv and lww-kv, and the timestamp oracle lin-tso. How
+// stale the weaker stores are is a choice; by default they are not stale at all.
+
+#include <memory>
+#include <string_view>
+
+#include "sim/choice/stream.h"
+#include "sim/programs/workloads/message.h"
+
+namespace pawl::sim::external {
+
+bool is_service(std::string_view name);
+
+class Services {
+ public:
+  virtual ~Services() = default;
+  /// The request's destination must be a service.
+  virtual Message answer(const Message& request, Stream& choices) = 0;
+};
+
+std::unique_ptr<Services> make_services();
+
+}  // namespace pawl::sim::external

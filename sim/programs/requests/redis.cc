@@ -1,0 +1,113 @@
+// RESP2 and RESP3. Debian 12's hiredis reads only the first, and several clients ask for the second.
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <charconv>
+#include <optional>
+#include <vector>
+
+#include "sim/programs/requests/payload.h"
+#include "sim/programs/requests/protocol.h"
+#include "sim/programs/requests/request_kinds.h"
+
+namespace pawl::sim::external {
+namespace {
+
+/// A scalar, or the head of an aggregate.
+struct RespItem {
+  char type = 0;
+  std::string_view text{};
+  /// Of an aggregate: how many items follow.
+  std::optional<std::int64_t> count{};
+  /// On the wire.
+  std::size_t size = 0;
+};
+
+/// Nothing if it is not whole yet.
+std::optional<RespItem> read_resp_item(std::string_view bytes) {
+  const std::size_t line_end = bytes.find("\r\n");
+  if (!std::string_view("+-:_#,($=!*~>%").contains(bytes.front())) throw OtherProtocol{};
+  if (line_end == std::string_view::npos) return std::nullopt;
+  RespItem item{.type = bytes.front(), .text = bytes.substr(1, line_end - 1), .size = line_end + 2};
+  const bool is_string = std::string_view("$=!").contains(item.type);
+  if (item.type == '_') item.text = "nil";
+  if (!is_string && !std::string_view("*~>%").contains(item.type)) return item;
+  std::int32_t length = 0;
+  const auto [end, error] = std::from_chars(item.text.data(), item.text.data() + item.text.size(), length);
+  if (error != std::errc() || end != item.text.data() + item.text.size()) throw OtherProtocol{};
+  if (length < 0) {
+    item.text = "nil";
+  } else if (is_string) {
+    const auto size = static_cast<std::size_t>(length);
+    if (bytes.size() < item.size + size + 2) return std::nullopt;
+    item.text = bytes.substr(item.size, size);
+    item.size += size + 2;
+  } else {
+    item.count = std::int64_t{length} * (item.type == '%' ? 2 : 1);
+  }
+  return item;
+}
+
+class Redis final : public Protocol {
+ public:
+  std::size_t read(Side side, std::string_view bytes, Transcript& transcript) override {
+    const std::optional<RespItem> item = read_resp_item(bytes);
+    if (!item) return 0;
+    side == Side::Client ? add_to_command(*item, transcript) : add_to_reply(*item, transcript);
+    return item->size;
+  }
+
+ private:
+  void add_to_command(const RespItem& item, Transcript& transcript) {
+    if (item.count.has_value() != (missing_words_ == 0)) throw OtherProtocol{};
+    if (item.count) {
+      missing_words_ = *item.count;
+      return words_.clear();
+    }
+    words_.push_back(readable(item.text));
+    if (--missing_words_ > 0) return;
+    const RequestKind kind = kind_of_command(words_);
+    if (kind.name == "AUTH") words_.resize(1);
+    // The confirmations of a subscription come like its messages.
+    transcript.begin_request(kind, fmt::format("{}", fmt::join(words_, " ")),
+                             !kind.name.ends_with("SUBSCRIBE"));
+  }
+
+  void add_to_reply(const RespItem& item, Transcript& transcript) {
+    if (missing_items_.empty()) is_push_ = item.type == '>';
+    if (item.count > 0) {
+      missing_items_.push_back(*item.count);
+      return add_text("[");
+    }
+    add_text(item.count ? "[]"
+                        : (item.type == '-' || item.type == '!' ? "error " : "") + readable(item.text));
+    for (; !missing_items_.empty() && --missing_items_.back() == 0; missing_items_.pop_back()) add_text("]");
+    if (!missing_items_.empty()) return add_text(", ");
+    const std::string text = reply_.empty() ? "\"\"" : std::exchange(reply_, {});
+    if (is_push_) return transcript.add_unasked(text);
+    transcript.add_to_reply(text);
+    transcript.end_reply();
+  }
+
+  void add_text(std::string_view text) {
+    if (reply_.size() <= kPayloadSizeMax) reply_ += text;
+  }
+
+  std::vector<std::string> words_;
+  std::int64_t missing_words_ = 0;
+  std::string reply_;
+  /// For each open aggregate of the reply, the outermost first.
+  std::vector<std::int64_t> missing_items_;
+  bool is_push_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Protocol> recognise_redis(Side side, std::string_view bytes) {
+  if (side != Side::Client || !bytes.starts_with('*') || !bytes.substr(0, 16).contains("\r\n$"))
+    return nullptr;
+  return std::make_unique<Redis>();
+}
+
+}  // namespace pawl::sim::external

@@ -1,0 +1,68 @@
+#pragma once
+// Decides when the commands of a test template run, by Antithesis' rules. A run has one template:
+//
+//   Setup      one `first` command
+//   Driving    one singleton driver, or parallel and serial drivers; beside them, `anytime` commands
+//   Finishing  they run to their end, unless an `eventually` command is to follow, which kills the drivers
+//   Checking   one `eventually` or `finally` command
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/choice/stream.h"
+#include "sim/programs/containers/test_templates.h"
+
+namespace pawl::sim::external {
+
+class TestComposer {
+ public:
+  enum class Stage : std::uint8_t { Waiting, First, Load, Draining, Last };
+
+  /// Both must outlive this. Without templates, it has nothing to do.
+  void draw(const std::vector<TestTemplate>& templates, Stream& choices);
+  bool is_used() const { return choices_ != nullptr; }
+  void enter(Stage stage);
+
+  /// A command that this host is to start now; null if there is none.
+  const TestCommand* take_next(std::uint32_t host, SimTime now);
+  bool must_kill(const TestCommand& command) const;
+  /// If a fault has killed it, a command that runs only once starts again.
+  void on_end(const TestCommand& command, bool has_ended_by_itself);
+
+  /// In Stage::Load, whether drivers will go on.
+  bool has_load() const { return !drivers_.commands.empty() || !running_.empty() || is_only_anytime_; }
+  /// A command for which the present stage waits; null if there is none.
+  const TestCommand* awaited() const;
+  /// Why the run proves nothing; empty if it does.
+  std::string doubt(bool has_assertions) const;
+
+ private:
+  /// Commands of which one after the other is drawn.
+  struct Lane {
+    std::vector<const TestCommand*> commands{};
+    const TestCommand* next = nullptr;
+    SimTime next_at{};
+  };
+
+  const TestCommand* draw_one(const char* label, const std::vector<const TestCommand*>& commands);
+  const TestCommand* take_from(Lane& lane, std::uint32_t host, SimTime now);
+  bool may_start(const TestCommand& command) const;
+
+  Stream* choices_ = nullptr;
+  Stage stage_ = Stage::Waiting;
+  /// Each is null once it has ended, or if the template has none.
+  const TestCommand* first_ = nullptr;
+  const TestCommand* last_ = nullptr;
+  Lane drivers_;
+  Lane anytime_;
+  std::vector<const TestCommand*> running_;
+  bool is_only_anytime_ = false;
+  bool has_driver_started_ = false;
+  /// Some command but `first` has run to its end.
+  bool has_evidence_ = false;
+  /// Null unless a driver was still running when its time was over.
+  const TestCommand* cut_short_ = nullptr;
+};
+
+}  // namespace pawl::sim::external
