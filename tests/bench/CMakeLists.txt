@@ -4,3 +4,4 @@ endif()
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME bench_options_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/options_test.py)
+add_test(NAME bench_bugs_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/bugs_test.py)
