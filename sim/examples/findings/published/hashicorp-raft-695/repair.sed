@@ -1,0 +1,2 @@
+# Heartbeats go through the main thread, like all other requests.
+/SetHeartbeatHandler/d
