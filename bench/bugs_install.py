@@ -115,6 +115,10 @@ def edit(path: pathlib.Path, pattern: str, replacement: str) -> None:
     path.write_text(text)
 
 
+def prepend_scenario(scenario: pathlib.Path, aimed: pathlib.Path) -> None:
+    aimed.write_text(scenario.read_text().replace("all_faults: true\n", "") + aimed.read_text())
+
+
 def install(bug: Bug, side: Side, simulator: pathlib.Path, cache: pathlib.Path = CACHE) -> Installation:
     install_debian(side.debian)
     environment = {"PATH": SYSTEM_PATH}
@@ -136,6 +140,8 @@ def install(bug: Bug, side: Side, simulator: pathlib.Path, cache: pathlib.Path =
                 write_with_init(simulator, side.init, bug.scenario, installation)
             for file, pattern, replacement in side.edits:
                 edit(installation.directory / file, pattern, replacement)
+            if bug.aimed and bug.aimed_extends_scenario:
+                prepend_scenario(installation.directory / bug.scenario, installation.directory / bug.aimed)
             for command in side.builds:
                 run(["sh", "-ec", command], installation.directory, {**environment, "SIDE": side.name})
     return installation

@@ -13,7 +13,8 @@ HALVES = ("tuning", "held-out")
 SIDES = ("faulty", "repaired")
 SIDE_KEYS = {"debian": list, "conda": list, "npm": list, "copy": list, "init": str, "edits": list, "build": str}
 BUG_KEYS = {"report": str, "summary": str, "kind": str, "known_before_split": bool, "verdicts": list, "has_twin": bool,
-            "scenario": str, "aimed": str, "aimed_flags": str, "faulty": dict, "repaired": dict, **SIDE_KEYS}
+            "scenario": str, "aimed": str, "aimed_extends_scenario": bool, "aimed_flags": str,
+            "faulty": dict, "repaired": dict, **SIDE_KEYS}
 
 
 class BenchmarkError(Exception):
@@ -43,6 +44,7 @@ class Bug:
     verdicts: list[re.Pattern[str]]
     scenario: str
     aimed: str | None
+    aimed_extends_scenario: bool
     aimed_flags: list[str]
     sides: dict[str, Side]
 
@@ -109,6 +111,7 @@ def read_bug(directory: pathlib.Path) -> Bug:
             verdicts=[re.compile(verdict) for verdict in manifest["verdicts"]],
             scenario=manifest.get("scenario", "scenario.textproto"),
             aimed=manifest.get("aimed", "aimed.textproto" if (directory / "aimed.textproto").exists() else None),
+            aimed_extends_scenario=manifest.get("aimed_extends_scenario", False),
             aimed_flags=manifest.get("aimed_flags", "--seed 1 --runs 1").split(),
             sides={name: read_side(directory, manifest, name) for name in sides})
     except (ValueError, re.error) as error:

@@ -122,6 +122,12 @@ class Benchmark(unittest.TestCase):
         self.add_bug(FIRST, "exit 65", aimed=FINDS)
         self.assertIn("| repaired | accused |", self.bench("new --mode aimed", status=1))
 
+    def test_an_aimed_scenario_can_extend_the_other(self):
+        self.add_bug(FIRST, "x=bug\nall_faults: true\n", "aimed_extends_scenario = true\nhas_twin = false",
+                     aimed="echo VIOLATION seed 1: property: the $x")
+        self.assertIn("| faulty | found |", self.bench("new --mode aimed"))
+        self.assertNotIn("all_faults", (self.root / f"cache/sides/{FIRST}-faulty/aimed.textproto").read_text())
+
     def test_a_twin_must_pass_under_the_defaults(self):
         self.add_bug(SECOND, FINDS, "has_twin = false")
         for scenario, result in {"exit 0": "passed", "exit 2": "unknown", FINDS_ANOTHER: "accused"}.items():
