@@ -73,7 +73,7 @@ def install_conda(packages: list[str], cache: pathlib.Path) -> pathlib.Path:
     with cached(prefix) as is_missing:
         if is_missing:
             announce("conda-forge", packages)
-            run(["micromamba", "create", "-qy", "-p", str(prefix), "--override-channels", "-c", "conda-forge",
+            run(["micromamba", "create", "-y", "-p", str(prefix), "--override-channels", "-c", "conda-forge",
                  *packages])
     return prefix
 

@@ -124,7 +124,7 @@ class Benchmark(unittest.TestCase):
 
     def test_an_aimed_scenario_can_extend_the_other(self):
         self.add_bug(FIRST, "x=bug\nall_faults: true\n", "aimed_extends_scenario = true\nhas_twin = false",
-                     aimed="echo VIOLATION seed 1: property: the $x")
+                     aimed="echo VIOLATION seed 1: property at the $x")
         self.assertIn("| faulty | found |", self.bench("new --mode aimed"))
         self.assertNotIn("all_faults", (self.root / f"cache/sides/{FIRST}-faulty/aimed.textproto").read_text())
 

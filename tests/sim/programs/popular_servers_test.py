@@ -4,20 +4,25 @@
 """
 
 import os
+import pathlib
 import re
 import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 
-from cluster_bugs import CLUSTER_BUGS, write_cluster_bug  # noqa: E402
 from harness import HERE, READY_SCENARIOS, SIM, SimTest, main, ready_scenario  # noqa: E402
+
+sys.path.insert(0, str(HERE.parents[2] / "bench"))
+
+from bugs_install import install  # noqa: E402
+from bugs_manifest import PUBLISHED, read_bugs  # noqa: E402
 
 PAGE = HERE.parents[2] / "docs/simulator/popular-servers.md"
 NAMES = re.findall(r"(?m)^\| `([\w-]+)` \|", PAGE.read_text())
-SERVERS = HERE.parents[2] / "build/servers"
 TESTED_ELSEWHERE = "etcd invoices migration orders pawld redis-script sentinel shop wallet zookeeper".split()
-FINDING_BUGS = {bug.init for bug in CLUSTER_BUGS.values() if not bug.cause}
+CLUSTER_BUGS = [bug for bug in read_bugs(PUBLISHED) if bug.kind == "configuration" or bug.name == "postgresql-g2-item"]
+FINDING_BUGS = {bug.sides["faulty"].init for bug in CLUSTER_BUGS if not bug.sides["faulty"].edits}
 
 
 class Popular(SimTest):
@@ -39,23 +44,22 @@ class Popular(SimTest):
                 seconds = float(re.search(r"\(([\d.]+) s of processor", output)[1])
                 print(f"servers: {name} takes {seconds / runs:.0f} CPU seconds a seed", flush=True)
 
-    def run_cluster_bug(self, name, is_repaired, flags):
-        directory = self.directory / f"{name}-{is_repaired}"
-        directory.mkdir()
-        scenario, environment = write_cluster_bug(SIM, CLUSTER_BUGS[name], directory, SERVERS, is_repaired)
-        command = [SIM, "run", scenario, "--no-evidence", "--step-timeout", "300", *flags.split()]
-        return subprocess.Popen(command, env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    def run_cluster_bug(self, bug, side, flags):
+        installation = install(bug, bug.sides[side], pathlib.Path(SIM))
+        command = [SIM, "run", bug.scenario, "--no-evidence", "--step-timeout", "300", *flags.split()]
+        return subprocess.Popen(command, cwd=installation.directory, env=installation.environment, text=True,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def test_the_defaults_find_the_bugs_of_clusters(self):
-        for name, bug in CLUSTER_BUGS.items():
-            with self.subTest(name), self.run_cluster_bug(name, False, "--runs 200") as run:
-                is_found = any(re.match(f"VIOLATION .*{bug.verdict}", line) for line in run.stdout)
+        for bug in CLUSTER_BUGS:
+            with self.subTest(bug.name), self.run_cluster_bug(bug, "faulty", "--runs 200") as run:
+                is_found = any(line.startswith("VIOLATION ") and bug.is_shown_by(line) for line in run.stdout)
                 run.terminate()
                 self.assertTrue(is_found)
 
     def test_their_twins_pass(self):
-        for name in (name for name, bug in CLUSTER_BUGS.items() if bug.has_twin):
-            with self.subTest(name), self.run_cluster_bug(name, True, "") as run:
+        for bug in (bug for bug in CLUSTER_BUGS if "repaired" in bug.sides):
+            with self.subTest(bug.name), self.run_cluster_bug(bug, "repaired", "") as run:
                 output = run.communicate()[0]
                 self.assertEqual(0, run.returncode, output)
                 self.assertNotIn("was unavailable", output)
