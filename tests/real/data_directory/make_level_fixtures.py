@@ -1,8 +1,8 @@
-"""Writes the fixtures whose logs have entries of feature levels 1 to 4. Usage: make_level_fixtures.py BIN_DIR
+"""Writes the fixtures whose logs have entries of earlier feature levels. Usage: make_level_fixtures.py BIN_DIR LEVEL
 
-BIN_DIR has the programs of release 0.4.0, the last that can write such entries. Each archive holds the data
-directories, their state hashes, a backup, and the replies that the release gave on the directories and on the restored
-backup.
+BIN_DIR has the programs of the release whose highest level is LEVEL: 0.4.0 with 5 writes entries of levels 1 to 4, and
+0.5.0 with 6 writes those of level 5. Each archive holds the data directories, their state hashes, a backup, and the
+replies that the release gave on the directories and on the restored backup.
 """
 
 import concurrent.futures
@@ -11,6 +11,7 @@ import json
 import pathlib
 import re
 import subprocess
+import sys
 import tempfile
 import time
 
@@ -20,6 +21,8 @@ import support
 from make_store_fixtures import b64, inspect, ok, pawl
 from store_fixture import add_ports, call, start
 from support import nodes
+
+HIGHEST = int(sys.argv[2])
 
 
 @contextlib.contextmanager
@@ -84,6 +87,8 @@ def use_level(cluster, level, name):
         continued += store.use_stream_ids(cluster, name)
     if level >= 4:
         continued += store.use_level_4(cluster, f"{name}-4")
+    if level >= 5 and HIGHEST > 5:
+        continued += store.use_level_5(cluster, f"{name}-5")
     return reads, continued
 
 
@@ -110,7 +115,7 @@ def make_finalized(level):
     with cluster_at(level) as cluster:
         reads, continued = use_level(cluster, level, "before")
         pawl(cluster, "--timeout 50 upgrade finalize")
-        later_reads, later = use_level(cluster, 5, "after")
+        later_reads, later = use_level(cluster, HIGHEST, "after")
         pack(f"levels-{level}-finalized", cluster, reads + later_reads, continued + later)
 
 
@@ -120,7 +125,7 @@ def make_unfinalized(level):
 
 
 def make_finalizing(level):
-    """Node 3 dies before it raises its format, so nodes 1 and 2 have format 11 and no log has level 5."""
+    """Node 3 dies before it raises its format, so nodes 1 and 2 have the new format and no log has the new level."""
     with cluster_at(level, size=3) as cluster:
         requests = use_level(cluster, level, "before")
         last = cluster.nodes[2]
@@ -133,14 +138,15 @@ def make_finalizing(level):
             time.sleep(0.2)
             cluster.ask("--timeout", "2", "upgrade", "finalize")
         formats = [re.search(r"format (\d+)", (it.data / "identity").read_text())[1] for it in cluster.nodes]
-        assert formats == ["11", "11", str(6 + level)] and level_of(cluster) == level, formats
+        assert formats == [str(6 + it) for it in (HIGHEST, HIGHEST, level)] and level_of(cluster) == level, formats
         pack(f"levels-{level}-finalizing", cluster, *requests)
 
 
 def main():
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        jobs = [pool.submit(make_finalized, level) for level in range(1, 5)]
-        jobs += [pool.submit(make_unfinalized, 4), pool.submit(make_finalizing, 2)]
+        jobs = [pool.submit(make_finalized, level) for level in (range(1, 5) if HIGHEST == 5 else [HIGHEST - 1])]
+        jobs += [pool.submit(make_unfinalized, HIGHEST - 1),
+                 pool.submit(make_finalizing, 2 if HIGHEST == 5 else HIGHEST - 1)]
     for job in jobs:
         job.result()
 

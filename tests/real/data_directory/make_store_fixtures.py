@@ -245,7 +245,8 @@ def kill_before_decision(node: nodes.Node, attempts: int = 20) -> None:
         time.sleep(0.2)
         reply = support.ask_once(node, "MSET logged1/key undecided-1 logged2/key undecided-2")
         node.kill()
-    assert reply == "-UNREACHABLE", reply
+    # strace counts the calls of each thread apart, so it misses two writes that different threads make.
+    assert reply == "-UNREACHABLE", f"the transaction has ended with {reply}; run this script again"
     if b"undecided-" not in segment.read_bytes():
         # An entry of the node's own came first.
         assert attempts > 1, "no Prepare was logged"

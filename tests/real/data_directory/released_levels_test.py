@@ -20,6 +20,11 @@ def without_revisions(fields):
     return {name: value for name, value in fields.items() if name != "revision" and (name, value) != ("stream_id", "0")}
 
 
+def level_after_restore(fixture):
+    """A directory of 0.5.0 has level 6 once its finalization has begun."""
+    return 6 if fixture.startswith("levels-5-finaliz") else 5
+
+
 class ReleasedLevels(support.Test):
     maxDiff = None
 
@@ -34,7 +39,7 @@ class ReleasedLevels(support.Test):
         return cluster, archive.unpack(fixture, cluster.folder)
 
     def test_replay_gives_the_released_state_hashes(self):
-        self.assertEqual(len(FIXTURES), 6)
+        self.assertEqual(len(FIXTURES), 9)
         for fixture in FIXTURES:
             with self.subTest(fixture):
                 cluster, _ = self.unpacked(fixture)
@@ -57,7 +62,7 @@ class ReleasedLevels(support.Test):
             self.doCleanups()
 
     @unittest.skipUnless(WRONG_CLOCK.exists(), "needs wrong_clock.so")
-    def test_recovery_keeps_all_data_and_writes_level_5(self):
+    def test_recovery_keeps_all_data_and_writes_a_level_that_is_served(self):
         for fixture in FIXTURES:
             with self.subTest(fixture):
                 (old, replies), node = self.unpacked(fixture), add_ports(self.cluster(1))
@@ -66,7 +71,7 @@ class ReleasedLevels(support.Test):
                                     "--members", support.flag(node, "--members"),
                                     *(it.data for it in old.nodes), env=environment)
                 self.assertIn("No acknowledged write is missing", report)
-                self.assertIn("feature level: 5", self.pawld("inspect", node.data))
+                self.assertIn(f"feature level: {level_after_restore(fixture)}", self.pawld("inspect", node.data))
                 start(node, env=environment)
                 # A recovery of copies restarts the history, which watches and open transactions need.
                 kept = [it for it in replies if not re.search("watch|&revision=|transactions:|open-", it[0][0])]
@@ -78,7 +83,7 @@ class ReleasedLevels(support.Test):
             with self.subTest(fixture):
                 old, node = self.unpacked(fixture)[0].folder, add_ports(self.cluster(1))
                 self.pawld("restore", "--into", node.data, old / "pawl.backup")
-                self.assertIn("feature level: 5", self.pawld("inspect", node.data))
+                self.assertIn(f"feature level: {level_after_restore(fixture)}", self.pawld("inspect", node.data))
                 start(node)
                 support.wait_for(lambda it=node: '"session"' not in json.dumps(call(it, "GET /v1/keys?limit=1000")),
                                  "the keys of fenced sessions to go")

@@ -71,7 +71,7 @@ class ReleasedStore(support.Test):
         self.check("backup")
 
     def test_export(self) -> None:
-        for fixture in "format10-export", "format11-export":
+        for fixture in "format10-export", "format11-export", "format12-export":
             cluster = self.cluster(1)
             node = add_ports(cluster)
             replies = archive.unpack(fixture, cluster.folder)
@@ -82,7 +82,7 @@ class ReleasedStore(support.Test):
                 self.assertEqual(released_fields(call(node, *request)[1], released), released)
 
     def test_suspensions_stay_in_force_until_they_are_ended(self) -> None:
-        fixtures = "format9-suspended", "format10-suspended", "format11-suspended"
+        fixtures = "format9-suspended", "format10-suspended", "format11-suspended", "format12-suspended"
         for fixture, source in itertools.product(fixtures, ("directory", "backup")):
             cluster = self.cluster(1)
             node = add_ports(cluster)
