@@ -1,11 +1,9 @@
-"""ci/fold-mutants puts many changes into one text, of which the environment brings one to life.
+"""ci/mutants folds many patches into one program, in which the environment activates one.
 
-Goal: each mutant alone is what its patch says, and without one the text does what it did. Method: a small program with
-changes of every kind, built once, run with each number. A mutant whose code no run comes to says so.
+A small program gets changes of every kind, is built once, and runs with each number. Each mutant must do what its patch
+says, and must report whether its code ran.
 """
 
-import importlib.machinery
-import importlib.util
 import pathlib
 import subprocess
 import sys
@@ -13,10 +11,10 @@ import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
-PATH = str(pathlib.Path(__file__).resolve().parents[2] / "ci" / "fold-mutants")
-LOADER = importlib.machinery.SourceFileLoader("fold_mutants", PATH)
-folding = importlib.util.module_from_spec(importlib.util.spec_from_loader("fold_mutants", LOADER))
-LOADER.exec_module(folding)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "ci"))
+
+from mutation import folding  # noqa: E402
+from mutation.patches import Failure, Patch  # noqa: E402
 
 PROGRAM = """#include <algorithm>
 #include <cstdio>
@@ -67,24 +65,25 @@ class FoldTest(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.tree = pathlib.Path(folder.name)
         (self.tree / "main.cc").write_text(PROGRAM)
-        home = self.tree / folding.HOMES[0]
+        home = self.tree / folding.CORE_HOME
         home.parent.mkdir(parents=True)
         home.write_text("#include <cstddef>\n")
 
     def write(self, number, old, new):
-        patch = self.tree / f"{number}_x.patch"
-        patch.write_text(patch_text(old, new))
-        return patch
+        path = self.tree / f"{number}_x.patch"
+        path.write_text(patch_text(old, new))
+        return Patch(path)
 
-    def test_each_lives_alone(self):
+    def test_each_mutant_is_active_alone(self):
         patches = [self.write(number, old, new) for number, (old, new, _) in CHANGES.items()]
-        self.assertEqual(folding.fold(self.tree, patches), [])
+        texts, unfolded = folding.fold(self.tree, patches)
+        self.assertEqual(unfolded, [])
+        for file, text in texts.items():
+            (self.tree / file).write_text(text)
         program = self.tree / "program"
-        subprocess.run(["g++", "-std=c++20", "-Wall", "-Werror", "main.cc", folding.HOMES[0], "-o", program], cwd=self.tree,
-                       check=True)
-        says = {number: subprocess.run([program], env={"PAWL_MUTANT": str(number), "PAWL_MUTANT_RAN": f"{program}.{number}"},
-                                       stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
-                for number in (0, *CHANGES)}
+        subprocess.run(["g++", "-std=c++20", "-Wall", "-Werror", *texts, "-o", program], cwd=self.tree, check=True)
+        says = {number: subprocess.check_output([program], text=True, env={
+            "PAWL_MUTANT": str(number), "PAWL_MUTANT_RAN": f"{program}.{number}"}).strip() for number in (0, *CHANGES)}
         self.assertEqual(says, {0: "4", **{number: said for number, (_, _, said) in CHANGES.items()}})
         ran = {number for number in says if pathlib.Path(f"{program}.{number}").is_file()}
         self.assertEqual(ran, CHANGES.keys() - {IDLE})
@@ -93,18 +92,19 @@ class FoldTest(unittest.TestCase):
         for why, (old, new) in ALONE.items():
             with self.subTest(why):
                 patch = self.write(8, old, new)
-                self.assertEqual(folding.fold(self.tree, [patch]), [patch])
-                self.assertEqual((self.tree / "main.cc").read_text(), PROGRAM)
+                texts, unfolded = folding.fold(self.tree, [patch])
+                self.assertEqual(unfolded, [patch])
+                self.assertNotIn("main.cc", texts)
 
     def test_two_of_one_number_are_refused(self):
         patches = [self.write(number, *CHANGES[1][:2]) for number in ("8", "08")]
-        with self.assertRaises(folding.DoesNotFit):
+        with self.assertRaisesRegex(Failure, "same number"):
             folding.fold(self.tree, patches)
 
     def test_a_patch_of_another_tree_is_refused(self):
         patch = self.write(9, "    sum += i;", "    sum -= i;")
-        patch.write_text(patch.read_text().replace("sum += i", "total += i"))
-        with self.assertRaises(folding.DoesNotFit):
+        (self.tree / "main.cc").write_text(PROGRAM.replace("sum += i", "total += i"))
+        with self.assertRaisesRegex(Failure, "9_x.patch: main.cc lacks"):
             folding.fold(self.tree, [patch])
 
 

@@ -1,8 +1,6 @@
-"""A stored draw of ci/mutation-score names the same mutants after the source has changed."""
+"""A stored draw of `ci/mutants score` names the same mutants after the source has changed."""
 
 import contextlib
-import importlib.machinery
-import importlib.util
 import io
 import pathlib
 import sys
@@ -11,10 +9,10 @@ import unittest
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LOADER = importlib.machinery.SourceFileLoader("mutation_score", str(ROOT / "ci/mutation-score"))
-score = importlib.util.module_from_spec(importlib.util.spec_from_loader(LOADER.name, LOADER))
-sys.modules[LOADER.name] = score
-LOADER.exec_module(score)
+sys.path.insert(0, str(ROOT / "ci"))
+
+from mutation import score  # noqa: E402
+from mutation.patches import Failure  # noqa: E402
 
 FIRST = "void grant_the_lock() {\n  if (a && b) tell_the_next_waiter_that_it_holds_the_lock();\n}\n"
 SECOND = "int count_keys() {\n  if (a && b) return size_of_index + deleted;\n  total += 1;\n}\n"
@@ -22,29 +20,29 @@ SECOND = "int count_keys() {\n  if (a && b) return size_of_index + deleted;\n  t
 
 class StoredDraw(unittest.TestCase):
     def setUp(self):
-        score.ROOT = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.source = score.ROOT / "core/node/a.cc"
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.source = self.root / "core/node/a.cc"
         self.source.parent.mkdir(parents=True)
         self.source.write_text(FIRST + SECOND)
-        self.file = score.ROOT / "draw.jsonl"
+        self.file = self.root / "draw.jsonl"
         self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
-        self.records = [score.record_of(it) for it in score.draw_mutants(1, 100)]
+        self.records = [score.record_of(it) for it in score.draw_mutants(self.root, 1, 100)]
 
     def stored(self):
         score.write_draw(self.file, self.records)
         return score.read_draw(self.file)
 
     def test_follows_code_that_moves_and_leaves_out_what_is_gone(self):
-        before = {it.site.line: it.number for it in score.find_mutants(self.stored())}
+        before = {it.site.line: it.number for it in score.find_mutants(self.root, self.stored())}
         self.source.write_text("// New.\n" + SECOND.replace("  total += 1;\n", "") + FIRST)
-        after = {it.site.line: it.number for it in score.find_mutants(self.stored())}
+        after = {it.site.line: it.number for it in score.find_mutants(self.root, self.stored())}
         self.assertEqual(after, {3: before[5], 6: before[2]})
 
     def test_gives_the_score_with_and_without_equivalent_mutants(self):
         for record, result in zip(self.records, (score.FOUND, score.SURVIVED, score.SURVIVED), strict=True):
             record.result = result
         self.records[1].kind = "equivalent"
-        with self.assertRaisesRegex(SystemExit, "no reason"):
+        with self.assertRaisesRegex(Failure, "no reason"):
             self.stored()
         self.records[1].reason = "b implies a"
         score.print_score(self.stored())
@@ -54,7 +52,7 @@ class StoredDraw(unittest.TestCase):
     def test_refuses_a_damaged_file(self):
         for text in ("", "{", "[]", '{"number": 1}'):
             self.file.write_text(text)
-            with self.subTest(text), self.assertRaisesRegex(SystemExit, "draw.jsonl"):
+            with self.subTest(text), self.assertRaisesRegex(Failure, "draw.jsonl"):
                 score.read_draw(self.file)
 
     def test_reads_the_published_draw(self):

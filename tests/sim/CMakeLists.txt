@@ -54,6 +54,7 @@ if(TARGET PkgConfig::seccomp)
   find_package(nlohmann_json REQUIRED)
   pawl_program(call-table programs/call_table.cc LIBS pawl_supervisor nlohmann_json::nlohmann_json)
   external_test(sim_calls_test calls_test.py sim)
+  set_tests_properties(sim_calls_test PROPERTIES REQUIRED_FILES $<TARGET_FILE:call-table>)
 endif()
 external_test(sim_supervisor_campaign supervisor_test.py campaign Slow)
 external_test(sim_servers_test servers_test.py sim Examples
@@ -101,6 +102,7 @@ if(PAWL_REAL AND NOT PAWL_SANITIZE)
   external_test(sim_pawld_campaign ../../system/system_test.py campaign Slow Regressions OwnApplication)
   external_test(sim_pawld_sites_campaign ../../system/system_test.py campaign Sites)
   set_tests_properties(sim_pawld_campaign sim_pawld_sites_campaign PROPERTIES TIMEOUT 5400)
+  set_tests_properties(sim_pawld_test sim_pawld_campaign sim_pawld_sites_campaign PROPERTIES REQUIRED_FILES $<TARGET_FILE:pawld>)
 endif()
 external_test(sim_runtimes_test runtimes_test.py sim Quick)
 # The step `clients` of ci/test provides the .NET SDK.
@@ -116,3 +118,5 @@ external_test(sim_workloads_test workloads_test.py sim Lies Messages Aiming Mael
 external_test(sim_workloads_campaign workloads_test.py campaign Slow)
 external_test(sim_raft_campaign raft_campaign.py campaign)
 set_tests_properties(sim_raft_campaign PROPERTIES TIMEOUT 5400)
+set_tests_properties(sim_workloads_test sim_workloads_campaign sim_raft_campaign
+                     PROPERTIES REQUIRED_FILES $<TARGET_FILE:raft-node>)
