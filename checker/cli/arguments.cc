@@ -213,8 +213,8 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
                  "whether values are [key value] tuples of independent objects (default: guess)")
       ->type_name("guess|yes|no");
   app.add_option("--order", words.order,
-                 "order events by line or by their :time field (default: by line, and a pass is unknown if "
-                 "the two disagree)")
+                 "order events by line or by their :time field (default: by line; if the two disagree, a "
+                 "pass needs both)")
       ->type_name("lines|time");
   app.add_option("--key-field", arguments.key_field,
                  "field that names the object of an operation (default: key, and a pass is unknown if "

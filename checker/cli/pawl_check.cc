@@ -9,13 +9,16 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include "checker/check.h"
 #include "checker/cli/arguments.h"
+#include "checker/cli/both_orders.h"
 #include "checker/cli/brief.h"
 #include "checker/cli/brought_model.h"
 #include "checker/cli/complain.h"
@@ -180,7 +183,7 @@ int judge_whole(EventReader& reader, const Arguments& arguments, const BroughtMo
   prepare_unknown(limits, arguments, "checking");
   CheckOptions options = bounded_options(arguments, limits);
   options.progress = [&](double fraction) { progress.show("searching", fraction); };
-  auto result = own.check_and_confirm(*history, options);
+  auto result = check_in_needed_orders(own, *history, options);
   progress.clear();
   if (!result) return damaged(arguments, result.error());
   int code = publish({.history = *history, .result = *result, .notes = notes_of(*history, *result, options)},
@@ -241,6 +244,13 @@ std::string draw_core(const LiveResult& live, const Arguments& arguments) {
   return diagram(*core, all);
 }
 
+// True if a single pass has found no violation, and the file must be read again to check its other order.
+bool awaits_time_order(Verdict verdict, const EventReader& reader, const Arguments& arguments) {
+  std::error_code ignored;
+  return verdict == Verdict::Unknown && needs_both_orders(reader.account(), arguments.options) &&
+         std::filesystem::is_regular_file(arguments.file, ignored);
+}
+
 // Prints the verdict of a pass over the file. Nothing: the whole history is needed.
 std::optional<int> judge_while_reading(EventReader& reader, const Arguments& arguments, Limits& limits,
                                        Progress& progress) {
@@ -253,6 +263,7 @@ std::optional<int> judge_while_reading(EventReader& reader, const Arguments& arg
   if (!live) return damaged(arguments, live.error());
   if (live->kind == LiveResult::Kind::NeedsWhole) return std::nullopt;
   const Brief brief = brief_of(*live, arguments.options);
+  if (awaits_time_order(brief.verdict, reader, arguments)) return std::nullopt;
   prepare_cut(limits, arguments, brief);
   std::string text = report_brief(brief, arguments.output);
   if (!live->core.empty() && arguments.output == Output::Text && arguments.file != "-") {
@@ -271,7 +282,7 @@ std::optional<int> judge_log(EventReader& reader, const Arguments& arguments, Li
                                         [&](double fraction) { progress.show("reading", fraction); });
   progress.clear();
   if (!result) return damaged(arguments, result.error());
-  if (!*result) return std::nullopt;
+  if (!*result || awaits_time_order((*result)->verdict, reader, arguments)) return std::nullopt;
   leave(publish({.history = History{}, .result = **result, .notes = notes_of(reader.account())}, arguments,
                 limits));
 }
@@ -305,7 +316,7 @@ int follow_whole(const Arguments& arguments, const BroughtModel& own, Limits& li
     history.account = reader.account();
     CheckOptions options = arguments.options;
     options.memory_bytes_max = limits.memory_left() / kSearchShare;
-    const auto result = own.check_and_confirm(history, options);
+    const auto result = check_in_needed_orders(own, history, options);
     if (!result) return damaged(arguments, result.error());
     next_check = Clock::now() + (Clock::now() - begin);
     has_news = false;

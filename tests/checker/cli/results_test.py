@@ -27,6 +27,11 @@ def event_maps(f, request, reply):
     return f"{{:process 0 :type :invoke :f :{f} {request}}}\n{{:process 0 :type :ok :f :{f} {reply}}}\n"
 
 
+def timed(f, value, begin, end, process=0, kind="ok", more=""):
+    return "".join(f"{{:process {process} :type :{it} :f :{f} :value {value} :time {at} {more}}}\n"
+                   for it, at in (("invoke", begin), (kind, end)))
+
+
 def counter_history(adds, final):
     """`adds` are (outcome, amount). A stale read precedes the final one."""
     calls = [(kind, {"f": "add", "value": amount}) for kind, amount in adds]
@@ -151,10 +156,6 @@ class Results(unittest.TestCase):
         self.assertIn("no read succeeded", self.check_streamed(2, text))
 
     def test_a_pass_needs_the_whole_history_in_the_right_order(self):
-        def timed(f, value, begin, end, process=0, kind="ok", more=""):
-            return "".join(f"{{:process {process} :type :{it} :f :{f} :value {value} :time {at} {more}}}\n"
-                           for it, at in (("invoke", begin), (kind, end)))
-
         def keyed(field, first, second, f="write", then="read"):
             return timed(f, 1, 1, 2, more=f":{field} {first}") + timed(then, 1, 3, 4, more=f":{field} {second}")
 
@@ -169,7 +170,8 @@ class Results(unittest.TestCase):
         # The history, what the report names, and the exit codes with further options.
         for text, named, remedies in (
             (late_write, "line 3: use --order time", {"--order time": 1, "--order lines": 0}),
-            (timed("write", 1, 1, 9) + timed("read", 1, 5, 10, 1), "--order time", {"--order time": 0}),
+            (late_write, "in time order it is not linearizable", {}),
+            (timed("write", 1, 1, 9) + timed("read", 1, 5, 10), "in time order it cannot be checked", {}),
             (late_transaction, "--order time", {"--order time": 1, "--level serializable": 0}),
             (late_number, "--order time", {"--order time": 1}),
             (write + stray + read, "line 3: .*--allow-ignored", {"--allow-ignored": 0}),
@@ -201,6 +203,22 @@ class Results(unittest.TestCase):
         ):
             with self.subTest(text):
                 self.check(0, text)
+
+    def test_a_history_passes_if_both_orders_do(self):
+        def overlapping(f, first, then, second):
+            return timed(f, first, 1, 9) + timed(then, second, 5, 10, 1)
+        number, transaction = overlapping("next", 1, "next", 2), overlapping("txn", "[[:w 1 1]]", "txn", "[[:r 1 1]]")
+        for check, text, *flags in (
+            (self.check, overlapping("write", 1, "read", 1)),
+            (self.check, overlapping("write", 1, "read", 1), "--search"),
+            (self.check, overlapping("write", "[:a 1]", "read", "[:a 1]"), "--tuples", "yes"),
+            (self.check, overlapping("add", 1, "read", "#{1}"), "--model", "set"),
+            *itertools.product((self.check, self.check_streamed), (number, transaction)),
+        ):
+            with self.subTest(text, check=check.__name__, flags=flags):
+                self.assertIn("passes in line order and in time order", check(0, text, *flags))
+        self.check(1, overlapping("write", 1, "read", "nil"))
+        self.assertIn("--allow-vacuous", self.check(2, overlapping("write", 1, "write", 2)))
 
     def test_control_characters_are_escaped(self):
         for control in "\x1b", "\x07", "\x7f", "\x9b":
