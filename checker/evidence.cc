@@ -67,6 +67,18 @@ std::string missing_evidence(const History& history, const CheckOptions& options
   return has_evidence ? "" : "no successful read returned data in its \"value\" field";
 }
 
+// A register test rests on its cas: a system that refuses each one passes without being tested.
+std::string missing_cas(const SuccessCounts& counts, const Names& names) {
+  for (const SuccessCounts::Kind& kind : counts.kinds(names)) {
+    if (kind.f == f::Cas && kind.successes == 0)
+      return fmt::format(
+          "no cas succeeded ({} attempted), so the history shows nothing about cas; --allow-vacuous accepts "
+          "that",
+          kind.calls);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::expected<void, Damage> require_values(const History& history) {
@@ -83,11 +95,13 @@ Lack lack_of(const Evidence& evidence, const CheckOptions& options) {
   const Demands& demands = options.demands;
   const Account& account = evidence.account;
   if (demands.all_operations && account.unread.count > 0)
-    return {fmt::format("{} ignored {} like operations of clients, first on line {}: give each operation an "
-                        "invocation and a form that pawl-check reads, or use --allow-ignored",
-                        account.unread.count, account.unread.count == 1 ? "line looks" : "lines look",
-                        account.unread.first_line),
-            {}};
+    return {
+        fmt::format("{} ignored {} may hold operations of clients, first on line {}: give each operation an "
+                    "invocation and a line that pawl-check reads, in the encoding of the rest, or use "
+                    "--allow-ignored",
+                    account.unread.count, account.unread.count == 1 ? "line" : "lines",
+                    account.unread.first_line),
+        {}};
   if (demands.known_keys && !evidence.has_keys && !account.unknown_key_field.empty())
     return {unknown_key_text(account), {}};
   const bool depends_on_time =
@@ -130,7 +144,11 @@ void weigh_evidence(const History& history, const CheckOptions& options, Result&
   const bool is_empty_for_elle =
       follows_elle && std::ranges::count(history.operations, Outcome::Ok, &Operation::outcome) == 0;
   const bool is_always_unknown = !evidence.missing.empty() && (is_empty_for_elle || !result.tallies.empty());
-  apply_lack(is_always_unknown ? Lack{evidence.missing, {}} : lack_of(evidence, options), result);
+  Lack lack = is_always_unknown ? Lack{evidence.missing, {}} : lack_of(evidence, options);
+  if (lack.unknown.empty() && options.demands.evidence) {
+    if (std::string cas = missing_cas(counts, history.names); !cas.empty()) lack = {std::move(cas), {}};
+  }
+  apply_lack(std::move(lack), result);
 }
 
 bool has_keys(const History& history) {

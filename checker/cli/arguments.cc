@@ -244,10 +244,10 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   auto* strict = app.add_flag("--require-evidence", options.demands.every_kind,
                               "also report a pass as unknown if one kind of operation never succeeded");
   app.add_flag("--allow-vacuous", allows_vacuous,
-               "pass a history in which nothing succeeded or no read returned data, as Knossos does")
+               "pass a history in which nothing or no cas succeeded, or no read returned data")
       ->excludes(strict);
   app.add_flag("--allow-ignored", allows_ignored,
-               "pass a history with ignored lines that look like operations");
+               "pass a history with ignored lines that look like operations or are unreadable");
   app.add_flag("--follow", arguments.follows,
                "check a file while it grows; send SIGINT to get the final verdict");
   app.add_option("--second-opinion", arguments.second_opinion, "also run Knossos and compare the verdicts")

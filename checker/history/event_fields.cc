@@ -138,8 +138,14 @@ Scan EventReader::tuple(RawEvent& event, Names& names, char closer) {
   for (int item = 0; item < 6; ++item) {
     if (closer == '\n') {
       lexer_.skip_blanks();
+      if (lexer_.peek() == ';') {
+        // A carriage return or a NUL byte ends the comment, so that it hides nothing that follows.
+        Lexer::Mark end = lexer_.mark();
+        end.at += std::strcspn(end.at, "\r\n");
+        lexer_.back_to(end);
+        lexer_.skip_blanks();
+      }
       if (lexer_.is_at_end() && !is_last_) return Scan::More;
-      if (lexer_.peek() == ';') lexer_.skip_line();
     } else if (Scan scan = lexer_.skip_space(); scan != Scan::Ok) {
       return scan;
     }

@@ -67,7 +67,8 @@ Scan Lexer::skip_other_space() {
       ++newlines_;
       line_begin_ = p_;
     } else if (c == ';' && syntax == Syntax::Edn) {
-      skip_line();
+      // As in Clojure, a carriage return ends a comment too. The caller refuses a NUL byte.
+      p_ += std::strcspn(p_, "\r\n");
       if (p_ == end_ && !is_last_) return Scan::More;
     } else if (c == ':' && syntax == Syntax::Json) {
       ++p_;

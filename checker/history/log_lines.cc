@@ -80,7 +80,10 @@ std::string_view take_token(std::string_view& text) {
 // prefix, or a map. The analysis at the end of Jepsen's log quotes operations, but is indented.
 bool resembles_operation(std::string_view line) {
   if (line.starts_with(' ') || line.contains("nemesis")) return false;
-  const auto is_call = [](std::string_view word) { return word == "invoke" || word == "ok"; };
+  // A completion that is not read counts as :info, so only the loss of an :info changes nothing.
+  const auto is_call = [](std::string_view word) {
+    return word == "invoke" || word == "ok" || word == "fail";
+  };
   const bool has_process = line.contains("process");
   std::string_view before;
   for (std::string_view token = take_token(line); !token.empty(); token = take_token(line)) {
@@ -105,6 +108,24 @@ bool hides_operation(std::string_view text) {
   return true;
 }
 
+// Whether free text holds an operation behind the prefix of a log, or cannot be read. UTF-16 without a byte
+// order mark passes as UTF-8, and only its NUL bytes show it.
+bool holds_unread_text(std::string_view text) {
+  return text.contains('\0') || is_operation(text.substr(operation_at(text)), false);
+}
+
+// Whether a line that is skipped may hold an operation, also behind a bare carriage return.
+bool may_hold_operation(std::string_view line, const Place& place) {
+  // The blanks at the start of the line have been passed.
+  if (holds_unread_text(line) || (place.column == 1 && resembles_operation(line))) return true;
+  for (std::size_t at = line.find('\r'); at != std::string_view::npos;) {
+    const std::size_t begin = at + 1;
+    at = line.find('\r', begin);
+    if (resembles_operation(line.substr(begin, at - begin))) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 EventReader::Step EventReader::bare(RawEvent& event, Names& names) {
@@ -116,6 +137,8 @@ EventReader::Step EventReader::bare(RawEvent& event, Names& names) {
     if (lexer_.is_at_end() && !is_last_) return Step::More;
     if (!starts_operation({begin.at, lexer_.at()})) {
       ++account_.log_line_count;
+      event.place = place_of(begin.at);
+      if (may_hold_operation({begin.at, lexer_.at()}, event.place)) note_unread(event);
       return Step::Skipped;
     }
     lexer_.back_to(begin);
@@ -144,8 +167,7 @@ EventReader::Step EventReader::log_line(RawEvent& event, Names& names) {
   const std::size_t found = operation_at(line);
   if (found == line.size()) {
     ++account_.log_line_count;
-    // The blanks at its start have been passed.
-    if (event.place.column == 1 && resembles_operation(line)) note_unread(event);
+    if (may_hold_operation(line, event.place)) note_unread(event);
     return Step::Skipped;
   }
   begin.at += found;
@@ -167,6 +189,7 @@ Scan EventReader::logged_error(RawEvent& event) {
   const std::string_view rest(begin.at, lexer_.at());
   lexer_.back_to(begin);
   if (hides_operation(rest)) return lexer_.bad("several operations on one line: end each with a newline");
+  if (holds_unread_text(rest)) note_unread(event);
   const Scan scan = shown_run(event.error_run, event);
   lexer_.skip_blanks();
   const bool is_one_form = scan == Scan::Ok && lexer_.newlines() == begin.newlines &&

@@ -147,11 +147,14 @@ class Results(unittest.TestCase):
     def test_a_kind_of_operation_that_never_succeeds_is_marked(self):
         for kind in ("fail", "info"):
             text = GOOD + op("cas", "[1 2]", "[1 2]", 1, kind)
-            self.assertIn("vacuous pass: no cas succeeded", self.check(0, text))
+            self.assertRegex(self.check(2, text), "no cas succeeded .*--allow-vacuous")
+            self.assertIn("vacuous pass: no cas succeeded", self.check(0, text, "--allow-vacuous"))
+            self.check(1, text + op("read", "nil", 7))
             self.check(2, text, "--require-evidence")
             self.check(0, text + op("cas", "[1 3]", "[1 3]"), "--require-evidence")
         text = op("add", 1, 1, kind="fail") + op("read", "nil", 0)
         self.assertIn("no add succeeded", self.check(0, text, "--model", "counter-bounds"))
+        self.check(2, text, "--model", "counter-bounds", "--require-evidence")
         text = event_maps("next", "", ":value 1") + event_maps("read", "", "").replace(":ok", ":fail")
         self.assertIn("no read succeeded", self.check_streamed(2, text))
 
@@ -219,6 +222,38 @@ class Results(unittest.TestCase):
                 self.assertIn("passes in line order and in time order", check(0, text, *flags))
         self.check(1, overlapping("write", 1, "read", "nil"))
         self.assertIn("--allow-vacuous", self.check(2, overlapping("write", 1, "write", 2)))
+
+    def test_no_part_of_a_file_is_passed_over(self):
+        def logged(text):
+            return "".join(f"INFO jepsen.util - {line}\n" for line in text.splitlines())
+
+        def wide(text, encoding="utf-16-le"):
+            return text.encode(encoding).decode()
+        stale, stale_maps = op("read", "nil", 2, 1), timed("read", 2, 5, 6, 1)
+        maps, failed = timed("write", 1, 1, 2) + timed("read", 1, 3, 4), op("write", 3, "3 timeout", 7, "info")
+        # Each file begins with a sound history, and the rest is a violation.
+        for name, code, text in (
+            ("EDN with CR and a comment", 1, (maps + "; more\n" + stale_maps).replace("\n", "\r")),
+            ("UTF-16 in a comment", 65, maps + "; more" + wide(stale_maps.replace("\n", ""))),
+            ("UTF-16 after EDN", 65, maps + wide(stale_maps)),
+            ("CR after the comment of a tuple", 65, GOOD[:-1] + " ; more\r" + stale.replace("\n", "\r")),
+            *((f"{it} after a log", 2, logged(GOOD) + wide(logged(stale), it))
+              for it in ("utf-16-le", "utf-16-be", "utf-32-le")),
+            ("UTF-16 in an error", 2, GOOD + failed[:-1] + wide(stale.replace("\n", " "))),
+            ("UTF-16 after an error", 2, GOOD + failed + wide(stale)),
+            ("a log after an error", 2, GOOD + failed + logged(stale)),
+            ("EDN after an error", 2, GOOD + failed + stale_maps),
+            ("CR after an error", 2, GOOD + failed + "  at main\r" + stale.replace("\n", "\r")),
+            ("a log without newlines", 2, logged(GOOD)[:-1] + " " + logged(stale).replace("\n", " ")),
+            ("a failure behind an unknown prefix", 2,
+             logged(GOOD + "2 :invoke :write 2") + "WARN [c2] 2 :fail :write 2\n" + logged(stale)),
+            ("CR in a log", 2, logged(GOOD) + "INFO the nemesis ends\r" + stale_maps.replace("\n", "\r")),
+        ):
+            with self.subTest(name):
+                self.check(code, text)
+                if code == 2:
+                    self.check(0, text, "--allow-ignored")
+        self.check(0, (GOOD + failed).replace("\n", " ; fine\r\n") + "error - 503 :unavailable\n")
 
     def test_control_characters_are_escaped(self):
         for control in "\x1b", "\x07", "\x7f", "\x9b":
@@ -361,7 +396,9 @@ class Results(unittest.TestCase):
         self.history = self.folder / '<a&"\x01\udcff.txt'
         for code, text, tag, words in (
             (0, GOOD, "system-out", "linearizable"),
-            (0, GOOD + op("cas", "[1 2]", "nil", kind="fail"), "skipped", "vacuous"),
+            (0, op("write", 1, 1, kind="fail") + op("read", "nil", "nil") + op("cas", "[nil 2]", "nil"), "skipped",
+             "vacuous"),
+            (2, GOOD + op("cas", "[1 2]", "nil", kind="fail"), "error", "no cas succeeded"),
             (1, WRITE + op("read", "nil", '"]]><é\uffff"'), "failure", "]]><é"),
             (2, op("broadcast", 1, 1), "error", "never read"),
             (65, "{:process", "error", "truncated"),
