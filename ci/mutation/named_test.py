@@ -38,6 +38,8 @@ def failure_of(subject: Subject, test: str) -> str | None:
     elif cases:
         command = [command[0], f"--gtest_filter={':'.join(cases)}"]
     variables = dict(it.split("=", 1) for it in properties.get("ENVIRONMENT", []))
+    for change in properties.get("ENVIRONMENT_MODIFICATION", []):
+        command = ["cmake", "-E", "env", "--modify", change, "--", *command]
     # A program also runs the cases that its entry leaves to the second tier.
     variables |= {"GTEST_FILTER": "*", "GTEST_FAIL_FAST": "1", **subject.variables}
     done = execute(command, properties["WORKING_DIRECTORY"], variables,

@@ -1,8 +1,11 @@
-# The scripts of ci/ that judge are themselves judged; and the short form of the kill campaign.
+# The scripts of ci/ that judge are themselves judged; and the kill campaign.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_test(NAME ci_issued_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/issued_test.py)
 set_tests_properties(ci_issued_test PROPERTIES LABELS ci TIMEOUT 60)
+
+add_test(NAME ci_run_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/run_test.py)
+set_tests_properties(ci_run_test PROPERTIES LABELS ci TIMEOUT 300)
 
 add_test(NAME ci_start_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/start_test.py)
 set_tests_properties(ci_start_test PROPERTIES LABELS ci TIMEOUT 60)
@@ -51,7 +54,7 @@ if(PAWL_REAL AND PAWL_BENCH)
 
   # Alone, because it measures how long nobody is served.
   add_test(NAME kill_leader COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/kill_leader.py --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
-  set_tests_properties(kill_leader PROPERTIES LABELS real TIMEOUT 300 RUN_SERIAL TRUE)
+  set_tests_properties(kill_leader PROPERTIES LABELS "real;campaign" TIMEOUT 300 RUN_SERIAL TRUE)
 
   add_test(NAME kill_leader_sqlite
            COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/kill_leader.py --storage sqlite --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
@@ -70,7 +73,7 @@ if(PAWL_REAL AND PAWL_BENCH)
   set_tests_properties(late_holders PROPERTIES LABELS real TIMEOUT 300)
   # It would see a late holder that gets something.
   add_test(NAME late_holders_bites COMMAND ${CMAKE_SOURCE_DIR}/tests/campaigns/late_holders.py --rounds 2 --unguarded --bin ${CMAKE_BINARY_DIR}/bin)
-  set_tests_properties(late_holders_bites PROPERTIES LABELS real TIMEOUT 300 PASS_REGULAR_EXPRESSION "after a later holder")
+  set_tests_properties(late_holders_bites PROPERTIES LABELS "real;campaign" TIMEOUT 300 PASS_REGULAR_EXPRESSION "after a later holder")
 endif()
 
 if(PAWL_REAL AND PAWL_SANITIZE STREQUAL "")

@@ -7,5 +7,5 @@ pawl_program(pawl-etcd-sim generator.cc history.cc main.cc reference.cc simulate
 pawl_cold(pawl-etcd-sim)
 if(PAWL_MARKS)
   add_test(NAME etcd_sim_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py $<TARGET_FILE:pawl-etcd-sim>)
-  set_tests_properties(etcd_sim_test PROPERTIES LABELS sim TIMEOUT 900)
+  set_tests_properties(etcd_sim_test PROPERTIES LABELS campaign TIMEOUT 900)
 endif()

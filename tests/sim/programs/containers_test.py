@@ -167,6 +167,12 @@ class Sources(ImageTest):
 
 
 class ComposeTest(ImageTest):
+    def setUp(self):
+        super().setUp()
+        status, version = subprocess.getstatusoutput("docker-compose version --short")
+        if status != 0 or version.startswith("1."):
+            self.skipTest("docker-compose 2 or later is not installed")
+
     def compose(self, services, *blocks, code=0, says="", verb="replay", faults_ms=1000, **top):
         services = {name: {"image": "tiny", "pull_policy": "never"} | fields for name, fields in services.items()}
         (self.directory / "compose.yaml").write_text(json.dumps({"services": services, **top}))

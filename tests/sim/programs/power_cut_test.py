@@ -4,6 +4,7 @@ Each story of disk_stories.py has a set of states that a power cut may leave. Th
 no others, and real ext4 one of them. A copy of a mounted loop device's image is a power cut.
 """
 
+import functools
 import re
 import shlex
 import subprocess
@@ -86,16 +87,14 @@ def fault(kind, lasts_ms):
 
 
 class Rules(ServerTest):
-    def test_what_a_power_cut_leaves(self):
+    def check_story(self, story, states):
         run = f"{shlex.join(PYTHON)} /data/disk_stories.py"
-        for story, states in (STATES | WITH_A_FAST_DISK).items():
-            with self.subTest(story):
-                command = (f"[ -d w ] && (cd w; {run} look {story}); rm -rf w; mkdir w; cd w; "
-                           f"{run} prepare {story}; sync; {run} act {story}; exec {LISTEN}")
-                waiter = driver(f"import time; time.sleep({7 if len(states) > 1 else 1.5})")
-                trace = self.replay(server(command, f'files: "{STORIES}"'), waiter, fault("CRASH", 1), faults_ms=9000,
-                                    warmup_ms=100)
-                self.assertEqual(states, states_in(trace, story))
+        command = (f"[ -d w ] && (cd w; {run} look {story}); rm -rf w; mkdir w; cd w; "
+                   f"{run} prepare {story}; sync; {run} act {story}; exec {LISTEN}")
+        waiter = driver(f"import time; time.sleep({7 if len(states) > 1 else 1.5})")
+        trace = self.replay(server(command, f'files: "{STORIES}"'), waiter, fault("CRASH", 1), faults_ms=9000,
+                            warmup_ms=100)
+        self.assertEqual(states, states_in(trace, story))
 
     def test_a_full_disk_takes_what_is_allocated(self):
         fill = ATTEMPT + """
@@ -151,6 +150,11 @@ while True:
         self.sim("run s.textproto --no-evidence --rerun-every 0 --keep kept")
         self.assertEqual({story: set(fates) for story, fates in AFTER_A_FAILED_SYNC.items()},
                          fates_in((self.directory / "kept/seed-1/db.log").read_text()))
+
+
+# Each story is a test of its own, so that a planted bug can name it.
+for name, left in (STATES | WITH_A_FAST_DISK).items():
+    setattr(Rules, f"test_power_cut_after_{name}", functools.partialmethod(Rules.check_story, name, left))
 
 
 class LoopDeviceTest(ServerTest):
