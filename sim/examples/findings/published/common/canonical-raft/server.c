@@ -119,6 +119,28 @@ static int send_message(struct raft_io* io, struct raft_io_send* request, const 
   return plain_io.send(io, request, &message, on_sent);
 }
 
+struct append {
+  struct raft_io_append own;
+  struct raft_io_append* original;
+};
+
+// The library goes on after a failed write, and can then lose acknowledged entries. So the server exits.
+static void on_appended(struct raft_io_append* own, int status) {
+  require(status, "write the log");
+  struct raft_io_append* original = ((struct append*)own)->original;
+  free(own);
+  original->cb(original, status);
+}
+
+static int append_entries(struct raft_io* io, struct raft_io_append* original,
+                          const struct raft_entry entries[], unsigned count, raft_io_append_cb on_done) {
+  struct append* append = calloc(1, sizeof *append);
+  append->original = original;
+  original->cb = on_done;
+  require(plain_io.append(io, &append->own, entries, count, on_appended), "write the log");
+  return 0;
+}
+
 // A connection carries one request.
 struct call {
   uv_tcp_t socket;
@@ -233,6 +255,7 @@ int main(void) {
   plain_io = io;
   io.start = start_io;
   io.send = send_message;
+  io.append = append_entries;
   require(raft_init(&node, &io, &fsm, me, address_of(me)), "open the directory");
 
   struct raft_configuration members;
