@@ -44,16 +44,19 @@ add_sources(rest host disk_cache file_copies preparation real_inputs)
 add_sources(rest containers compose_file container_setup image_files image_store test_templates)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest properties evaluation property_schedule)
-add_sources(rest run actions all_faults cluster cluster_host cluster_run driver_history host_sites http_calls
-            leader_watch loss_log member_watch own_limits property_host property_results request_sites run_holds
-            run_results run_style server_guide service_watch site_nemesis site_table strike_log system test_commands
-            test_composer traffic workload_run)
+add_sources(rest verdict causes)
+add_sources(rest plan actions cluster run_style)
+add_sources(rest service driver_history http_calls leader_watch member_watch service_watch)
+add_sources(rest faults fault_mix fault_scheduler run_holds site_table)
+add_sources(rest run loss_log phases server_guide test_composer)
+add_sources(rest roles host_faults property_host request_sites role test_commands traffic workload_run)
+add_sources(rest system own_limits property_results run_results system)
 add_sources(rest cli cluster_reader command command_line compose_servers consistency_models flags host_directories
             init_verb node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 pawl_library(pawl_sim_programs ${rest}
   LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
        pawl_sim_scenario OpenSSL::Crypto)
 # It instantiates the simulator's templates, which is most of the compile time.
-set_source_files_properties(run/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(system/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The programs' processes take nearly all of the time.
 pawl_cold_library(pawl_sim_programs)

@@ -56,9 +56,9 @@ class IncludesTest(unittest.TestCase):
             ("sim/system/system.h", '#include "sim/client/session.h"'),
             ("sim/choice/stream.h", '#include "sim/scenario.pb.h"'),
             ("sim/unlisted/a.h", '#include "sim/base/strings.h"'),
-            ("sim/programs/host/host.cc", '#include "sim/programs/run/cluster.h"'),
+            ("sim/programs/host/host.cc", '#include "sim/programs/plan/cluster.h"'),
             ("sim/linux/disk/names.cc", '#include "sim/linux/process.h"'),
-            ("sim/programs/run/system.cc", '#include "sim/linux/files/paths.h"'),
+            ("sim/programs/system/system.cc", '#include "sim/linux/files/paths.h"'),
             ("sim/programs/loose.cc", '#include "sim/programs/base/json.h"'),
             ("real/host/host.cc", '#include "sim/host.h"'),
             ("real/host/host.cc", '#include "checker/history/writer.h"'),
@@ -77,7 +77,7 @@ class IncludesTest(unittest.TestCase):
 
     def test_allowed(self):
         for path, line in (
-            ("sim/programs/run/system.cc", '#include "sim/linux/process.h"'),
+            ("sim/programs/system/system.cc", '#include "sim/linux/process.h"'),
             ("sim/linux/time/timers.cc", '#include "sim/linux/threads/signals.h"'),
             ("core/raft/raft.cc", '#include "core/base/ids.h"'),
             ("core/raft/raft.cc", '#include "core/raft/raft.h"'),

@@ -56,8 +56,8 @@ SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world",
              "isolation", "evidence", "cli", "workload")
 
 # The folders of sim/programs, from the bottom up. Each may include those before it.
-PROGRAMS_STACK = ("base", "requests", "host", "containers", "workloads", "clients", "maelstrom", "properties", "run",
-                  "cli")
+PROGRAMS_STACK = ("base", "requests", "verdict", "host", "containers", "workloads", "clients", "maelstrom",
+                  "properties", "plan", "service", "faults", "run", "roles", "system", "cli")
 # The folders of sim/linux below its kernel, from the bottom up.
 LINUX_STACK = ("base", "disk", "net")
 # The headers of that kernel that sim/programs may include.

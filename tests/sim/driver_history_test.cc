@@ -1,4 +1,4 @@
-#include "sim/programs/run/driver_history.h"
+#include "sim/programs/service/driver_history.h"
 
 #include <gtest/gtest.h>
 

@@ -17,7 +17,7 @@
 #include "sim/programs/cli/init_verb.h"
 #include "sim/programs/cli/scenario.h"
 #include "sim/programs/cli/test_verb.h"
-#include "sim/programs/run/system.h"
+#include "sim/programs/system/system.h"
 #include "sim/scenario/text.h"
 
 namespace pawl::sim::external {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "sim/programs/containers/compose_file.h"
-#include "sim/programs/run/cluster.h"
+#include "sim/programs/plan/cluster.h"
 
 namespace pawl::sim::proto {
 class PlainScenario;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/programs/run/cluster.h"
+#include "sim/programs/plan/cluster.h"
 
 namespace pawl::sim::external {
 

@@ -15,7 +15,7 @@
 #include "sim/programs/cli/node_directories.h"
 #include "sim/programs/host/preparation.h"
 #include "sim/programs/maelstrom/setup_messages.h"
-#include "sim/programs/run/system.h"
+#include "sim/programs/system/system.h"
 #include "sim/scenario.pb.h"
 #include "sim/scenario/text.h"
 

@@ -8,7 +8,7 @@
 
 #include <fmt/ranges.h>
 #include "sim/programs/cli/property_reader.h"
-#include "sim/programs/run/site_nemesis.h"
+#include "sim/programs/faults/fault_scheduler.h"
 #include "sim/scenario.pb.h"
 
 namespace pawl::sim::external {

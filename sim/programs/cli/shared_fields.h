@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "sim/programs/run/cluster.h"
+#include "sim/programs/plan/cluster.h"
 
 namespace pawl::sim::proto {
 class PlainScenario;

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "sim/programs/run/cluster_run.h"
+#include "sim/programs/run/phases.h"
 #include "sim/world/fault_guide.h"
 
 namespace pawl::sim::external {

@@ -1,0 +1,39 @@
+#pragma once
+// The kinds of run among which the seeds of real servers choose. Some bugs need concurrency that faults would
+// only disturb, and some need one fault that outlasts a failure detector.
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "sim/programs/host/thread_choices.h"
+#include "sim/programs/plan/cluster.h"
+
+namespace pawl::sim::external {
+
+/// An outage begins within this time, and the run goes on for so long after it.
+inline constexpr Duration kTimeBeforeOutage = milliseconds(2'500);
+inline constexpr Duration kTimeAfterOutage = seconds(3);
+
+struct RunStyle {
+  enum class Kind : std::uint8_t { Storm, Calm, Outage };
+  Kind kind = Kind::Storm;
+  /// Set if the scenario has several kinds.
+  bool is_drawn = false;
+  /// The servers' disks are synced once the drivers start, and no fault strikes before that.
+  bool is_synced = false;
+  /// Only of a storm: each fault waits until the service has got over the last one.
+  bool is_paced = false;
+  /// Only of Kind::Calm, unless the scenario has set its own.
+  std::optional<StallRate> stalls{};
+  /// Only of Kind::Outage.
+  Duration outage{};
+
+  /// For the summary.
+  std::string_view name() const;
+};
+
+/// Also gives the plan the faults and the times of that kind. Quiet choices make a storm as the plan has it.
+RunStyle draw_style(const Cluster& cluster, PlainPlan& plan, Stream& choices);
+
+}  // namespace pawl::sim::external

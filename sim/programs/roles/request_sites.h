@@ -1,0 +1,62 @@
+#pragma once
+// Finds the sites among the requests that one host sends and the replies that it gets, and loses or delays
+// those replies.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "sim/programs/host/host.h"
+#include "sim/programs/run/phases.h"
+#include "sim/programs/service/http_calls.h"
+
+namespace pawl::sim::external {
+
+class RequestSites {
+ public:
+  RequestSites(ClusterRun& run, std::uint32_t index, Host& host) : run_(run), index_(index), host_(host) {}
+  ~RequestSites() { tell_calls(nullptr); }
+  RequestSites(const RequestSites&) = delete;
+  RequestSites& operator=(const RequestSites&) = delete;
+
+  /// A server or an action is about to write these bytes. One write visits at most one site.
+  std::optional<RequestVisit> before_send(const SiteSend& send);
+  /// The host sends these, which get their labels.
+  void on_sent(std::span<Segment> segments);
+  /// The segment is about to reach the host's sockets.
+  std::optional<RequestVisit> before_arrival(const Segment& segment);
+
+  /// The connection is reset in place of the reply that has just arrived.
+  void lose(std::uint64_t connection);
+  /// The program gets nothing more on this connection until then.
+  void delay(std::uint64_t connection, SimTime until);
+  /// Ends the delays whose time is over. Returns when the next one is; kSimNever if none stands.
+  SimTime end_delays();
+  /// The programs that sent the latest requests are gone.
+  std::vector<std::shared_ptr<const Exchange>> take_recent() { return std::exchange(recent_, {}); }
+
+ private:
+  /// Of the requests that this host sends on a connection that it has made.
+  bool has_sites(const Endpoint& self) const;
+  RequestVisit visit_of(const Endpoint& self, std::shared_ptr<const Exchange> exchange, bool is_reply) const;
+  /// Properties read the HTTP calls of a driver that has its own command.
+  bool tells_calls() const;
+  void tell_calls(const HostNetwork* network);
+
+  ClusterRun& run_;
+  std::uint32_t index_;
+  Host& host_;
+  /// The latest requests that were sites, oldest first.
+  std::vector<std::shared_ptr<const Exchange>> recent_;
+  HttpCalls calls_;
+  /// Of the host's latest step.
+  SimTime now_;
+  /// By connection.
+  std::map<std::uint64_t, SimTime> delayed_until_;
+};
+
+}  // namespace pawl::sim::external
