@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -17,7 +18,7 @@ namespace {
 constexpr std::size_t kAttemptsMax = 32;
 
 bool is_new_failure(const SeedAttempt& attempt) {
-  return attempt.result.violation && !violated_property(attempt.result.floors).is_known;
+  return attempt.result.violation && !attempt.result.violation->is_known;
 }
 
 }  // namespace
@@ -29,12 +30,12 @@ RunResult result_of_seed(const std::vector<SeedAttempt>& attempts) {
   if (failure == attempts.end()) result.violation.reset();
   // A run that the simulator had to kill has none.
   const auto has_properties = [](const SeedAttempt& each) {
-    return std::ranges::any_of(each.result.floors, is_property_count);
+    return std::ranges::any_of(each.result.counts, &Count::is_of_property);
   };
   const auto last = std::find_if(attempts.rbegin(), attempts.rend(), has_properties);
   if (last == attempts.rend()) return result;
-  std::erase_if(result.floors, is_property_count);
-  std::ranges::copy_if(last->result.floors, std::back_inserter(result.floors), is_property_count);
+  std::erase_if(result.counts, std::mem_fn(&Count::is_of_property));
+  std::ranges::copy_if(last->result.counts, std::back_inserter(result.counts), &Count::is_of_property);
   return result;
 }
 
@@ -45,10 +46,10 @@ RunnerSource FurtherFailures::search(RunnerSource source) {
       if (!result.violation) return result;
       std::vector<SeedAttempt> attempts{{std::move(result), settings.oracles_off}};
       while (attempts.size() < kAttemptsMax) {
-        const PropertyTally broken = violated_property(attempts.back().result.floors);
-        if (!broken.hides_others) break;
+        const std::optional<Violation>& last = attempts.back().result.violation;
+        if (!last || !last->hides_others) break;
         std::string off = attempts.back().oracles_off;
-        off += (off.empty() ? "" : ",") + property_oracle(broken.name);
+        off += (off.empty() ? "" : ",") + property_oracle(last->property);
         // The first run of the seed is repeated, and the evidence repeats this one.
         settings.oracles_off = fmt::format("{},{}", off, kDeterminismRule.name);
         attempts.push_back({runner(settings), std::move(off)});

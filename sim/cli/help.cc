@@ -26,11 +26,11 @@ constexpr auto kOptionSubjects = std::to_array<OptionSubject>({
      "--save-sparse --history --story --log-stderr --log-net-send --log-net-recv"},
     {"Worker processes", "--jobs --step-timeout --in-process"},
     {"Faults at sites", "--each-site --site-faults --site-visits --site-depth --site-filter --at-site"},
-    {"Real servers and external nodes", "--cpus --file-system --keep --stall-permille"},
-    {"External nodes",
-     "-w,--workload --bin --nodes -n,--node --node-count --time-limit --rate --concurrency --latency "
-     "--latency-dist --nemesis --nemesis-interval --topology --consistency-models,--level --availability "
-     "--allow-silent-nodes --key-count --max-txn-length --max-writes-per-key"},
+    {"Real servers and external nodes",
+     "-w,--workload --time-limit --nemesis --nemesis-interval --rate --concurrency --latency --latency-dist "
+     "--consistency-models,--level --availability --allow-silent-nodes --key-count --max-txn-length "
+     "--max-writes-per-key --cpus --file-system --keep --stall-permille"},
+    {"External nodes", "--bin --nodes -n,--node --node-count --topology"},
 });
 
 struct VerbExample {

@@ -96,6 +96,7 @@ void add_sum(CampaignSum& sum, const CampaignSum& part) {
   sum.simulated_ms += part.simulated_ms;
   sum.performance.add(part.performance);
   sum.floors.add_totals(part.floors.totals(), part.runs, part.floors.thin_runs());
+  sum.counts.add(part.counts.all());
 }
 
 /// Adds by name, because the results may come from another program than this one.
@@ -144,8 +145,9 @@ void print_merged(std::FILE* out, const CampaignReport& report) {
   std::map<std::string, std::uint64_t> by_oracle;
   std::uint64_t left = report.sum.violations + report.sum.unknown;
   for (const BadRun& run : report.bad_runs) {
-    if (run.is_known || (!run.violation && run.unknown.empty())) continue;
-    if (++by_oracle[run.violation ? run.violation->oracle + run.property : ""] > kPrintedMax) continue;
+    if (run.is_known() || (!run.violation && run.unknown.empty())) continue;
+    if (++by_oracle[run.violation ? run.violation->oracle + run.violation->property : ""] > kPrintedMax)
+      continue;
     left -= std::min<std::uint64_t>(left, 1);
     RunResult result;
     result.seed = run.seed;

@@ -25,7 +25,7 @@ constexpr std::uint64_t kShownMax = 60;
 
 void tell(std::FILE* out, const Minimized& minimized) {
   const Smallest& smallest = minimized.smallest;
-  fmt::print(out, "{}: {}\n", smallest.failure.oracle, single_line(smallest.result.violation->detail));
+  fmt::print(out, "{}: {}\n", smallest.failure.oracle, single_line(message_of(*smallest.result.violation)));
   fmt::print(out, "{} choices, {} of them non-default, {} events -> {} choices, {} events ({} runs{})\n",
              minimized.choices_at_first, minimized.size_at_first, minimized.events_at_first, smallest.size(),
              smallest.result.events, minimized.runs,

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
@@ -38,15 +40,15 @@ BadRun read_bad_run(const json& in) {
              .thin = in.value("thin", ""),
              .evidence = in.value("evidence", ""),
              .at_site = in.value("at_site", ""),
-             .property = in.value("property", ""),
-             .is_known = in.value("known_failure", false),
              .oracles_off = in.value("oracles_off", "")};
   if (in.contains("oracle"))
     run.violation = Violation{.oracle = in.at("oracle").get<std::string>(),
                               .detail = in.at("detail").get<std::string>(),
                               .step = number_field(in, "step"),
                               .at = SimTime{static_cast<std::int64_t>(number_field(in, "at_ns"))},
-                              .node = HostId{number_field(in, "node")}};
+                              .node = HostId{number_field(in, "node")},
+                              .property = in.value("property", ""),
+                              .is_known = in.value("known_failure", false)};
   return run;
 }
 
@@ -86,6 +88,13 @@ CampaignSum read_sum(const json& in) {
     floors.push_back(
         {intern(floor.key()), number_field(floor.value(), "total"), number_field(floor.value(), "expected")});
   sum.floors.add_totals(floors, sum.runs, number_field(in, "thin"));
+  for (const json& count : in.at("counts")) {
+    const auto what = std::ranges::find(counted_names(), count.at("what").get<std::string>());
+    require_field(what != counted_names().end(), "what");
+    sum.counts.add(std::array{Count{static_cast<Counted>(what - counted_names().begin()),
+                                    count.at("name").get<std::string>(), number_field(count, "total"),
+                                    count.value("example", ""), count.value("group", "")}});
+  }
   std::vector<MarkSum::Line> lines;
   for (const auto& mark : in.at("marks").items())
     lines.push_back(

@@ -15,6 +15,7 @@
 #include "sim/cli/saved_failure.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/stacks.h"
+#include "sim/oracle/campaign_counts.h"
 #include "sim/run/determinism.h"
 
 namespace pawl::sim {
@@ -59,7 +60,9 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
       !leave_report(stdout, runner, settings, asked.invocation, place))
     return kCannotWrite;
   if (is_good(result)) {
-    if (const std::string missing = never_succeeded(result.floors); !missing.empty()) {
+    CountSum counts;
+    counts.add(result.counts);
+    if (const std::string missing = never_succeeded(counts); !missing.empty()) {
       fmt::print("UNKNOWN   seed {}: {}\n", result.seed, missing);
       return kUnknown;
     }

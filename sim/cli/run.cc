@@ -118,11 +118,11 @@ CampaignSettings own_seeds(const AskedToRun& asked, const ScenarioFile& scenario
 
 /// Each kind gets evidence of its own.
 std::string kind_of_failure(const RunResult& result) {
-  return result.violation.value().oracle + ' ' + violated_property(result.floors).name;
+  return result.violation.value().oracle + ' ' + result.violation->property;
 }
 
 std::uint64_t evidence_max(const RunResult& result) {
-  return violated_property(result.floors).is_known ? 1 : kEvidenceMax;
+  return result.violation.value().is_known ? 1 : kEvidenceMax;
 }
 
 /// The runs of one scenario under way.
@@ -338,23 +338,20 @@ class Campaign {
   /// Keeps a bad run: its failure stays though the campaign goes on.
   void take(const SeedAttempt& attempt, const std::string& at_site, const Evidence& evidence) {
     const RunResult& result = attempt.result;
-    const PropertyTally property = violated_property(result.floors);
     BadRun bad{.seed = result.seed,
                .violation = result.violation,
                .unknown = result.unknown,
                .thin = below(result.floors),
                .evidence = {},
                .at_site = at_site,
-               .property = property.name,
-               .is_known = property.is_known,
                .oracles_off = attempt.oracles_off == asked_.campaign.oracles_off ? "" : attempt.oracles_off};
     const Invocation invocation = invocation_of(bad, report_.invocation);
     const ScenarioFile scenario = with_site_faults(scenario_, at_site);
     bar_->clear();
     // A violation of its own kind is told though others filled the terminal.
     const bool is_kept = result.violation && kept_[kind_of_failure(result)]++ < evidence_max(result);
-    if (bad.is_known && !is_kept) return;
-    if (bad.is_known || (result.violation ? violations_ : others_)++ < kToldMax || is_kept)
+    if (bad.is_known() && !is_kept) return;
+    if (bad.is_known() || (result.violation ? violations_ : others_)++ < kToldMax || is_kept)
       tell_verdict(asked_.out, invocation, result);
     else
       ++untold_;
@@ -366,7 +363,7 @@ class Campaign {
       bad.evidence = evidence ? tell_evidence(asked_.out, *evidence, place)
                               : leave_evidence(asked_.out, scenario.runs(), settings, invocation, place, {});
     }
-    if (is_examined && asked_.minimizes && !bad.is_known && kept_[kind_of_failure(result)] == 1 &&
+    if (is_examined && asked_.minimizes && !bad.is_known() && kept_[kind_of_failure(result)] == 1 &&
         !is_interrupted()) {
       FailingRun failing;
       failing.invocation = invocation;
@@ -429,10 +426,9 @@ bool write_results(const Subject& subject, const AskedToRun& asked,
   }
   if (!asked.marks_out.empty() && !write_file(asked.marks_out, marks_table(marks, subject.phases)))
     return false;
-  FloorSum counts;
-  for (const CampaignReport& report : reports) counts.add(report.sum.floors.totals());
-  if (!asked.coverage_out.empty() && !write_file(asked.coverage_out, coverage_table(counts.totals())))
-    return false;
+  CountSum counts;
+  for (const CampaignReport& report : reports) counts.add(report.sum.counts.all());
+  if (!asked.coverage_out.empty() && !write_file(asked.coverage_out, coverage_table(counts))) return false;
   return asked.files.write(reports);
 }
 
@@ -440,7 +436,7 @@ bool write_results(const Subject& subject, const AskedToRun& asked,
 bool write_page_of_evidence(const AskedToRun& asked, const std::vector<CampaignReport>& reports) {
   const auto needs_page = [](const CampaignReport& report) {
     return std::ranges::any_of(report.bad_runs, [](const BadRun& run) { return !run.evidence.empty(); }) &&
-           std::ranges::any_of(property_tallies(report.sum.floors.totals()), &PropertyTally::is_named);
+           std::ranges::any_of(property_tallies(report.sum.counts), &PropertyTally::is_named);
   };
   if (!asked.files.html.empty() || std::ranges::none_of(reports, needs_page)) return true;
   const std::string path = std::filesystem::path(asked.evidence.folder) / "campaign.html";

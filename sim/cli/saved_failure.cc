@@ -70,7 +70,8 @@ std::string saved_failure_header(const Minimized& minimized) {
   const Smallest& smallest = minimized.smallest;
   return fmt::format(
       "{}{}`:\n# {}\n{}{}\n{}", kSavedFailureMark, smallest.failure.oracle,
-      single_line(smallest.result.violation.value().detail), kKindMark, single_line(smallest.failure.about),
+      single_line(message_of(smallest.result.violation.value())), kKindMark,
+      single_line(smallest.failure.about),
       minimized.faults.empty() ? "" : fmt::format("{}{}\n", kFaultsMark, fmt::join(minimized.faults, ", ")));
 }
 

@@ -10,8 +10,8 @@ ExitCode exit_code(const std::vector<CampaignReport>& reports) {
   bool is_unknown = false;
   for (const CampaignReport& report : reports) {
     if (report.sum.violations != 0) return kViolation;
-    is_unknown = is_unknown || report.sum.unknown != 0 || !report.sum.floors.below().empty() ||
-                 !report.incomplete.empty();
+    is_unknown =
+        is_unknown || report.sum.unknown != 0 || !report.sum.doubt().empty() || !report.incomplete.empty();
   }
   if (is_interrupted()) return interrupted_code();
   return is_unknown ? kUnknown : kWell;
@@ -26,7 +26,7 @@ std::string total_text(const std::vector<CampaignReport>& reports) {
     runs += report.sum.runs;
     violations += report.sum.violations;
     unknown += report.sum.unknown;
-    below_floors += report.sum.floors.below().empty() ? 0 : 1;
+    below_floors += report.sum.doubt().empty() ? 0 : 1;
   }
   return fmt::format(
       "{} scenarios: {} runs, {} violations, {} unknown, {} campaigns with too little activity\n",

@@ -5,7 +5,6 @@
 #include <cctype>
 
 #include "sim/base/strings.h"
-#include "sim/oracle/builtin.h"
 
 namespace pawl::sim {
 namespace {
@@ -16,15 +15,6 @@ bool is_digit(char letter) { return letter >= '0' && letter <= '9'; }
 bool is_in_word(char letter) { return std::isalnum(static_cast<unsigned char>(letter)) != 0; }
 bool is_in_value(char letter) {
   return is_in_word(letter) || letter == '-' || letter == '_' || letter == '@';
-}
-
-/// Without what the simulator has put around the words of a command or of the checker.
-std::string_view own_words(std::string_view detail) {
-  constexpr std::string_view kQuote = "it last printed: ";
-  for (const char* const addition : {". At ", ". Before that", "; the simulator refused"})
-    detail = detail.substr(0, detail.find(addition));
-  const std::size_t quote = detail.find(kQuote);
-  return quote == std::string_view::npos ? detail : detail.substr(quote + kQuote.size());
 }
 
 /// The words around a number show that it counts or measures something.
@@ -80,18 +70,12 @@ ValueTrail trail_of(std::string_view trace, const std::string& value) {
 }  // namespace
 
 ValueTrail trail_in(std::string_view trace, const Violation& violation) {
-  for (const std::string& value : values_named_in(violation))
+  for (const std::string& value : violation.values)
     if (ValueTrail trail = trail_of(trace, value); !trail.value.empty()) return trail;
   return {};
 }
 
-std::vector<std::string> values_named_in(const Violation& violation) {
-  // The numbers in other verdicts count terms, steps or tries.
-  constexpr std::array<std::string_view, 4> kNamingValues{kValidHistoryRule.name, "property", "assertion",
-                                                          "exit-status"};
-  const auto is_it = [&](std::string_view oracle) { return violation.oracle.starts_with(oracle); };
-  if (std::ranges::none_of(kNamingValues, is_it)) return {};
-  const std::string_view text = own_words(violation.detail);
+std::vector<std::string> values_named_in(std::string_view text) {
   std::vector<std::string> ids;
   std::vector<std::string> quoted;
   std::string number;

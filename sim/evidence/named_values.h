@@ -1,6 +1,6 @@
 #pragma once
-// The values that the text of a violation names, such as the ID of an order. The evidence follows them
-// through the requests of the run.
+// The values that a failing program names, such as the ID of an order. The evidence follows them through the
+// requests of the run.
 
 #include <string>
 #include <string_view>
@@ -10,8 +10,8 @@
 
 namespace pawl::sim {
 
-/// The likeliest first. Empty for a violation that is not about an application's data, such as a crash.
-std::vector<std::string> values_named_in(const Violation& violation);
+/// Finds Violation::values in what a program has printed.
+std::vector<std::string> values_named_in(std::string_view text);
 
 /// Whether the value stands in the text, other than as a part of a longer word or number.
 bool has_value(std::string_view text, std::string_view value);

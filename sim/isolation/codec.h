@@ -55,11 +55,13 @@ PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)
 PAWL_SIM_MEMBERS(Choice, label, number, chosen, count, quiet)
 PAWL_SIM_MEMBERS(RunResult, seed, violation, unknown, floors, events, simulated, hash, figures, mark_counts,
                  strikes, recovery, edn, checker_model, fit, checker_init, host_names, is_unsupported,
-                 was_interrupted, performance, sites, kills_by_site)
+                 was_interrupted, performance, sites, kills_by_site, counts)
 PAWL_SIM_MEMBERS(FaultSite, id, kind, visits, needs_space, is_end, is_spared, text, functions)
 PAWL_SIM_MEMBERS(Performance, operations, answers, messages, latencies, stable_latency)
 PAWL_SIM_MEMBERS(Latencies, counts)
-PAWL_SIM_MEMBERS(Violation, name, detail, step, at, node, is_of_answer, rule, about)
+PAWL_SIM_MEMBERS(Violation, name, detail, step, at, node, is_of_answer, rule, about, values, advice, output,
+                 gaps, faults, last_fault, property, is_known, hides_others)
+PAWL_SIM_MEMBERS(Count, what, name, total, example, group)
 PAWL_SIM_MEMBERS(Floor, what, is, promised)
 PAWL_SIM_MEMBERS(Figure, name, number)
 PAWL_SIM_MEMBERS(Vocabulary, roles, kinds, values, epoch, hosts, client_prefix)

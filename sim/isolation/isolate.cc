@@ -151,14 +151,17 @@ class WorkerPool {
     result.hash = {output.last.hash, output.events};
     result.unknown.clear();
     result.floors.clear();
+    result.counts.clear();
+    const std::string detail = crash_detail(outcome, output.last.stage);
     result.fit = {};
     result.violation = Violation{.oracle = std::string(kCrashRule.name),
-                                 .detail = crash_detail(outcome, output.last.stage),
+                                 .detail = detail,
                                  .step = output.events,
                                  .at = output.last.at,
                                  .node = HostId{output.last.node},
                                  .is_of_answer = output.last.kind == EventKind::ReplyArrives,
-                                 .rule = std::string(kCrashRule.text)};
+                                 .rule = std::string(kCrashRule.text),
+                                 .about = without_number_words(detail)};
     return result;
   }
 

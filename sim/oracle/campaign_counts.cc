@@ -2,10 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <array>
-
-#include "sim/base/strings.h"
+#include "sim/oracle/property_counts.h"
 
 namespace pawl::sim {
 namespace {
@@ -13,103 +10,84 @@ namespace {
 /// A kind of call needs so many answers in a hundred calls.
 constexpr std::uint64_t kAnsweredPercentMin = 5;
 
-/// The names identify these counts, also in the result files of shards.
-std::string_view prefix_of(Counted what) {
-  constexpr std::array kPrefixes{
-      "answered calls: ", "unanswered calls: ",   "ended commands: ", "faults that struck: ",
-      "restarts: ",       "unfinished drivers: ", "failovers: ",      "shown leaders: ",
-      "aimless faults: ", "runs of the kind: "};
-  return kPrefixes[static_cast<std::size_t>(what)];
-}
-
-/// Such as "3 calls (2 read, 1 write)".
-std::string counts_text(std::string_view noun, const std::vector<NamedCount>& counts) {
-  std::uint64_t total = 0;
+/// Returns a text such as "3 calls (2 read, 1 write)".
+std::string counts_text(std::string_view noun, Counted what, const CountSum& counts) {
+  const std::uint64_t total = counts.total(what);
   std::string parts;
-  for (const auto& [name, count] : counts) {
-    total += count;
-    parts += fmt::format("{}{} {}", parts.empty() ? "" : ", ", count, name);
-  }
+  for (const Count& count : counts.of(what))
+    if (count.total > 0 && !count.name.empty())
+      parts += fmt::format("{}{} {}", parts.empty() ? "" : ", ", count.total, count.name);
   return fmt::format("{} {}{}{}", total, noun, total == 1 ? "" : "s",
                      parts.empty() ? "" : " (" + parts + ')');
 }
 
-std::string failover_text(const std::vector<Floor>& totals) {
-  if (!is_counted(Counted::Failovers, totals)) return {};
-  std::uint64_t total = 0;
-  for (const NamedCount& each : counts_of(Counted::Failovers, totals)) total += each.count;
-  return fmt::format("; {} failover{}", total, total == 1 ? "" : "s");
-}
-
-/// Leaves out the kinds that have struck in other runs.
-std::string aimless_text(const std::vector<Floor>& totals) {
-  const std::vector<NamedCount> struck = counts_of(Counted::Faults, totals);
-  std::string text;
-  for (const auto& [name, count] : counts_of(Counted::AimlessFaults, totals)) {
-    const std::size_t colon = name.find(": ");
-    if (colon != std::string_view::npos &&
-        std::ranges::count(struck, name.substr(0, colon), &NamedCount::name) == 0)
-      text += fmt::format("; {}", name.substr(colon + 2));
-  }
-  return text;
+std::string fault_warning(const CountSum& counts) {
+  if (counts.total(Counted::RunsWithoutFaults) > 0)
+    return "the scenario has no faults; add fault blocks, or pass --nemesis all or --each-site";
+  const std::uint64_t length = counts.total(Counted::FaultMs);
+  if (length > 0 && !counts.of(Counted::Faults).empty() && counts.total(Counted::Faults) == 0)
+    return "no fault struck; run more seeds, or make the faults more frequent or the drivers longer";
+  const std::uint64_t unavailable = counts.total(Counted::UnavailableMs);
+  if (length == 0 || 2 * unavailable <= length) return {};
+  return fmt::format(
+      "the service was unavailable for {} % of the time of the faults, so little of its work was tested; "
+      "make them rarer or shorter",
+      100 * unavailable / length);
 }
 
 }  // namespace
 
-Floor campaign_count(Counted what, std::string_view name, std::uint64_t count) {
-  return {intern(fmt::format("{}{}", prefix_of(what), single_line(name))), count, 0};
+std::string never_succeeded(const CountSum& counts) {
+  for (const PropertyTally& property : property_tallies(counts))
+    if (property.is_missed) return fmt::format("the property \"{}\" was never reached", property.name);
+  for (const Count& count : counts.of(Counted::SuccessfulCalls))
+    if (count.total == 0) return fmt::format("no {} call ever succeeded", count.name);
+  return {};
 }
 
-bool is_counted(Counted what, const std::vector<Floor>& totals) {
-  return std::ranges::any_of(totals,
-                             [&](const Floor& floor) { return floor.what.starts_with(prefix_of(what)); });
-}
-
-std::vector<NamedCount> counts_of(Counted what, const std::vector<Floor>& totals) {
-  std::vector<NamedCount> counts;
-  for (const Floor& floor : totals)
-    if (floor.is > 0 && floor.what.starts_with(prefix_of(what)))
-      counts.push_back({floor.what.substr(prefix_of(what).size()), floor.is});
-  return counts;
-}
-
-std::vector<std::string_view> names_at_zero(Counted what, const std::vector<Floor>& totals) {
-  std::vector<std::string_view> names;
-  for (const Floor& floor : totals)
-    if (floor.is == 0 && floor.what.starts_with(prefix_of(what)))
-      names.push_back(floor.what.substr(prefix_of(what).size()));
-  return names;
-}
-
-std::string rarely_answered(const std::vector<Floor>& totals) {
-  const std::vector<NamedCount> answers = counts_of(Counted::AnsweredCalls, totals);
-  for (const auto& [kind, unanswered] : counts_of(Counted::UnansweredCalls, totals)) {
-    const auto found = std::ranges::find(answers, kind, &NamedCount::name);
-    const std::uint64_t answered = found == answers.end() ? 0 : found->count;
-    if (100 * answered < kAnsweredPercentMin * (answered + unanswered))
+std::string rarely_answered(const CountSum& counts) {
+  for (const Count& unanswered : counts.of(Counted::UnansweredCalls)) {
+    const std::uint64_t answered = counts.total(Counted::AnsweredCalls, unanswered.name);
+    if (100 * answered < kAnsweredPercentMin * (answered + unanswered.total))
       return fmt::format(
           "only {} of {} {} calls were answered, which is below {} %; look for their errors in a replay, or "
-          "make "
-          "the faults rarer or shorter",
-          answered, answered + unanswered, kind, kAnsweredPercentMin);
+          "make the faults rarer or shorter",
+          answered, answered + unanswered.total, unanswered.name, kAnsweredPercentMin);
   }
   return {};
 }
 
-std::string evidence_summary(const std::vector<Floor>& totals) {
-  const auto calls = counts_of(Counted::AnsweredCalls, totals);
-  const auto commands = counts_of(Counted::EndedCommands, totals);
-  const auto restarts = counts_of(Counted::Restarts, totals);
-  const auto runs = counts_of(Counted::Runs, totals);
+std::string evidence_summary(const CountSum& counts) {
   // Each run of real programs counts its restarts, even if it has none.
-  if (!is_counted(Counted::Restarts, totals)) return {};
-  return fmt::format(
-      "checked {}{} under {}{}{}{}{}", counts_text("call", calls),
-      commands.empty() ? "" : " and " + counts_text("exit code", commands),
-      counts_text("fault", counts_of(Counted::Faults, totals)),
-      runs.empty() ? "" : " in " + counts_text("run", runs), failover_text(totals),
-      restarts.empty() ? "" : fmt::format("; {} after a server's own exit", counts_text("restart", restarts)),
-      aimless_text(totals));
+  if (counts.of(Counted::Restarts).empty()) return {};
+  const auto text = [&](std::string_view noun, Counted what) { return counts_text(noun, what, counts); };
+  std::string line = "checked " + text("call", Counted::AnsweredCalls);
+  if (counts.total(Counted::EndedCommands) > 0) line += " and " + text("exit code", Counted::EndedCommands);
+  line += " under " + text("fault", Counted::Faults);
+  if (counts.total(Counted::Runs) > 0) line += " in " + text("run", Counted::Runs);
+  if (!counts.of(Counted::Failovers).empty()) line += "; " + text("failover", Counted::Failovers);
+  if (counts.total(Counted::Restarts) > 0)
+    line += fmt::format("; {} after a server's own exit", text("restart", Counted::Restarts));
+  for (const Count& aimless : counts.of(Counted::AimlessFaults))
+    if (counts.total(Counted::Faults, aimless.name) == 0) line += "; " + aimless.example;
+  return line;
+}
+
+std::vector<std::string> campaign_warnings(const CountSum& counts) {
+  std::vector<std::string> warnings;
+  if (const std::string warning = fault_warning(counts); !warning.empty()) warnings.push_back(warning);
+  for (const Count& driver : counts.of(Counted::UnfinishedDrivers))
+    warnings.push_back(
+        fmt::format("{} was stopped before its end in {} of the runs; give its block a larger `timeout_ms`, "
+                    "or `endless: true` if it is only load",
+                    driver.name, driver.total));
+  for (const Count& shown : counts.of(Counted::ShownLeaders))
+    if (shown.total == 0)
+      warnings.push_back(
+          fmt::format("no server in the block of {} ever showed its `leader` sign, so no fault was aimed by "
+                      "it; compare the sign with the logs that --keep saves",
+                      shown.name));
+  return warnings;
 }
 
 }  // namespace pawl::sim

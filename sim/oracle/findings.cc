@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <sstream>
 #include <utility>
 
 #include "sim/oracle/builtin.h"
@@ -66,21 +67,44 @@ std::string oracle::names_of(std::span<const OracleRule> own) {
   return names;
 }
 
-void Findings::violated(std::string_view oracle, std::string detail, std::string about) {
-  if (violation_) return;
-  violated(oracle, std::move(detail));
-  if (violation_) violation_->about = std::move(about);
+std::string message_of(const Violation& violation) {
+  std::string text = violation.detail + (violation.advice.empty() ? "" : "; ") + violation.advice +
+                     violation.output + violation.gaps;
+  for (const std::string& sentence : violation.faults) text += ". " + sentence;
+  return text;
+}
+
+std::string without_number_words(const std::string& sentence) {
+  std::string text;
+  std::istringstream words(sentence);
+  for (std::string word; words >> word;)
+    text += (text.empty() ? "" : " ") + (word.find_first_of("0123456789") == std::string::npos ? word : "#");
+  return text;
 }
 
 void Findings::violated(std::string_view oracle, std::string detail) {
-  if (violation_ || !is_enabled(oracle)) return;
-  violation_ = Violation{.oracle = std::string(oracle),
-                         .detail = std::move(detail),
-                         .step = step_,
-                         .at = at_,
-                         .node = node_,
-                         .is_of_answer = is_answer_,
-                         .rule = std::string(oracle::rule_of(oracle, rules_))};
+  violated(oracle, std::move(detail), {});
+}
+
+void Findings::violated(std::string_view oracle, std::string detail, std::string about) {
+  violated({.oracle = std::string(oracle), .detail = std::move(detail), .about = std::move(about)});
+}
+
+void Findings::violated(Violation violation) {
+  if (violation_ || !is_enabled(violation.oracle)) return;
+  violation.step = step_;
+  violation.at = at_;
+  violation.node = node_;
+  violation.is_of_answer = is_answer_;
+  violation.rule = oracle::rule_of(violation.oracle, rules_);
+  has_own_about_ = !violation.about.empty();
+  if (!has_own_about_) violation.about = without_number_words(violation.detail);
+  violation_ = std::move(violation);
+}
+
+void Findings::say_where(const std::string& part) {
+  violation_->detail.insert(0, part + ": ");
+  if (!has_own_about_) violation_->about.insert(0, without_number_words(part + ':') + ' ');
 }
 
 bool Findings::is_enabled(std::string_view oracle) const {

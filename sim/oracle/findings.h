@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sim/base/event_queue.h"
 #include "sim/system/system.h"
@@ -19,17 +20,41 @@ struct Violation {
   std::string detail;
   /// How many events had happened, and when it was.
   std::uint64_t step = 0;
-  SimTime at;
+  SimTime at{};
   /// Whose event it was; kNoHost if it was no node's.
-  HostId node;
+  HostId node{};
   /// It was seen when a client heard an answer. If it was not, and it is no node's, it is about the whole
   /// run.
   bool is_of_answer = false;
   /// The rule that was broken, as a sentence; empty: nobody told it.
   std::string rule{};
-  /// What two runs must share to fail in the same way; empty: the words of `detail`, but for its numbers.
+  /// What two runs must share to fail in the same way.
   std::string about{};
+  /// The values of the application that are at fault, such as the ID of an order. The likeliest is first.
+  std::vector<std::string> values{};
+
+  // Only the violations of real programs have the rest. message_of() joins the texts.
+  /// What the user might change if the programs are not at fault.
+  std::string advice{};
+  /// What the program printed last, and what the simulator has refused it. Each begins with a semicolon.
+  std::string output{};
+  std::string gaps{};
+  /// One sentence for each of the faults and losses that are likeliest to be the cause.
+  std::vector<std::string> faults{};
+  /// The latest fault before the violation. It is empty if there was none.
+  std::string last_fault{};
+  /// The name of the broken property.
+  std::string property{};
+  /// The scenario marks that property as a known failure.
+  bool is_known = false;
+  /// Another run with that property disabled would judge further properties.
+  bool hides_others = false;
 };
+
+/// All that the violation says, in one line. Only people read it.
+std::string message_of(const Violation& violation);
+/// Violation::about for an oracle that gives only a sentence: its words, with `#` for each that has a digit.
+std::string without_number_words(const std::string& sentence);
 
 class Findings {
  public:
@@ -52,8 +77,10 @@ class Findings {
   [[gnu::cold]] void violated(std::string_view oracle, std::string detail);
   /// For a detail that quotes more than the failure is about.
   [[gnu::cold]] void violated(std::string_view oracle, std::string detail, std::string about);
+  /// Adds the step, the time, the node and the rule to the violation.
+  [[gnu::cold]] void violated(Violation violation);
   /// Puts in front of what was found which part of the system it is about.
-  void say_where(const std::string& part) { violation_->detail.insert(0, part + ": "); }
+  void say_where(const std::string& part);
   const std::optional<Violation>& violation() const { return violation_; }
   bool is_clean() const { return !violation_.has_value(); }
   /// Whether a violation of this oracle would be recorded.
@@ -74,6 +101,7 @@ class Findings {
   SimTime at_;
   HostId node_;
   bool is_answer_ = false;
+  bool has_own_about_ = false;
 };
 
 /// The oracles that every system has, for `--oracles-off` and the summary. What a system has beside them it

@@ -4,30 +4,7 @@
 
 #include <algorithm>
 
-#include "sim/base/strings.h"
-#include "sim/oracle/campaign_counts.h"
-#include "sim/oracle/property_counts.h"
-
 namespace pawl::sim {
-namespace {
-
-// The name identifies these counts, also in the result files of shards.
-constexpr std::string_view kSuccessCountPrefix = "successful calls: ";
-
-}  // namespace
-
-Floor success_count(std::string_view kind, std::uint64_t successes) {
-  return {intern(fmt::format("{}{}", kSuccessCountPrefix, single_line(kind))), successes, 0};
-}
-
-std::string never_succeeded(const std::vector<Floor>& floors) {
-  for (const PropertyTally& property : property_tallies(floors))
-    if (property.is_missed) return fmt::format("the property \"{}\" was never reached", property.name);
-  for (const Floor& floor : floors)
-    if (floor.is == 0 && floor.what.starts_with(kSuccessCountPrefix))
-      return fmt::format("no {} call ever succeeded", floor.what.substr(kSuccessCountPrefix.size()));
-  return {};
-}
 
 std::string below(const std::vector<Floor>& floors) {
   const auto missed = std::ranges::find_if_not(floors, &Floor::is_reached);
@@ -63,8 +40,7 @@ std::string FloorSum::below() const {
   if (runs_ >= kRunsToJudge && thin_runs_ * 100 > runs_ * kThinPercentMax)
     return fmt::format("{} of {} runs had too little activity; the limit is {} %", thin_runs_, runs_,
                        kThinPercentMax);
-  const std::string never = never_succeeded(totals());
-  return never.empty() ? rarely_answered(totals()) : never;
+  return {};
 }
 
 }  // namespace pawl::sim

@@ -28,11 +28,6 @@ inline constexpr std::uint64_t kThinPercentMax = 5;
 /// The first floor that is not reached, as a sentence; empty: all are.
 std::string below(const std::vector<Floor>& floors);
 
-/// Counts the successes of one kind of call. A run may have none, but a campaign that tries it needs one.
-Floor success_count(std::string_view kind, std::uint64_t successes);
-/// Describes the first success_count() that is 0. Empty if there is none.
-std::string never_succeeded(const std::vector<Floor>& floors);
-
 /// The floors of many runs.
 class FloorSum {
  public:

@@ -71,6 +71,20 @@ std::string count_suffix(const checker::Result& result) {
   return text;
 }
 
+/// Returns the element that the counterexample is about, if its operations have one.
+std::vector<std::string> values_at_fault(const checker::History& history, const checker::Result& result) {
+  for (const checker::PartResult& part : result.parts)
+    for (const std::uint32_t index : part.core)
+      for (const checker::Value& value :
+           {history.operations[index].argument, history.operations[index].result}) {
+        // A workload's element 65 travels as 65-LETTERS.
+        if (const auto* number = value.integer())
+          return {fmt::format("{}-", *number), std::to_string(*number)};
+        if (value.text() != nullptr && !value.text()->empty()) return {*value.text()};
+      }
+  return {};
+}
+
 }  // namespace
 
 void narrow_to_first_violation(checker::History& history, checker::Result& result,
@@ -144,19 +158,26 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
   if (!history) return "the checker cannot read the history: " + history.error().what;
   if (std::ranges::count(history->operations, checker::Outcome::Ok, &checker::Operation::outcome) == 0)
     return kNoSuccess;
+  const auto reject = [&](const std::string& reason, std::vector<std::string> values) {
+    findings.end_run();
+    findings.violated({.oracle = std::string(rule.name),
+                       .detail = input.name_processes != nullptr ? input.name_processes(reason) : reason,
+                       .about = std::string(kRejectedHistory),
+                       .values = std::move(values)});
+  };
   auto result = checker::check(*history, options);
   if (!result) {
     const auto mismatch = checker::find_mismatched_reply(*history, options.model);
     if (!mismatch) return "the checker cannot check the history: " + result.error().what;
-    findings.end_run();
-    findings.violated(rule.name, mismatch->what, std::string(kRejectedHistory));
+    reject(mismatch->what, {});
     return {};
   }
   const checker::SuccessCounts counts(*history);
   if (input.success_counts != nullptr) {
     input.success_counts->clear();
     for (const auto& kind : counts.kinds(history->names))
-      input.success_counts->push_back(success_count(history->names.text(kind.f), kind.successes));
+      input.success_counts->push_back(
+          {Counted::SuccessfulCalls, std::string(history->names.text(kind.f)), kind.successes});
     // Faults may defeat every call of one kind in a single run, so the campaign decides.
     if (result->vacuous == counts.never_succeeded(history->names)) result->vacuous.clear();
   }
@@ -172,11 +193,9 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
     const auto step = std::ranges::upper_bound(input.event_times, example.end) - input.event_times.begin();
     findings.begin_step(static_cast<std::uint64_t>(step), Event{.at = example.end});
   }
-  findings.end_run();
-  findings.violated(rule.name,
-                    fmt::format("{}: {}{}{}", checker::verdict_text(*result), result->reason,
-                                key_suffix(*result), count_suffix(*result)),
-                    std::string(kRejectedHistory));
+  reject(fmt::format("{}: {}{}{}", checker::verdict_text(*result), result->reason, key_suffix(*result),
+                     count_suffix(*result)),
+         is_weaker ? values_at_fault(*history, *result) : std::vector<std::string>());
   return {};
 }
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/oracle/counts.h"
 #include "sim/oracle/findings.h"
-#include "sim/oracle/floors.h"
 #include "sim/trace/story.h"
 
 namespace pawl::checker {
@@ -32,8 +32,10 @@ struct HistoryCheck {
   std::span<const SimTime> event_times;
   /// False if the run was cut short. Findings that later calls could clear are then no violations.
   bool is_complete = true;
-  /// If not null, is set to a success_count() for each kind of call in the history.
-  std::vector<Floor>* success_counts = nullptr;
+  /// If not null, is set to the Counted::SuccessfulCalls of each kind of call in the history.
+  std::vector<Count>* success_counts = nullptr;
+  /// If set, it prints the checker's reason with the system's own names for the processes.
+  std::string (*name_processes)(std::string_view reason) = nullptr;
 };
 
 /// Reports a rejected history as a violation at the end of its counterexample. Returns why there is no

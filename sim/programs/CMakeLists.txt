@@ -36,21 +36,25 @@ add_custom_command(OUTPUT ${voidstar_source} VERBATIM
                    DEPENDS ${voidstar} host/embed_voidstar.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 pawl_library(pawl_sim_embedded ${embedded_source} ${voidstar_source})
 
+add_sources(verdict verdict causes run_record verdict)
+pawl_library(pawl_sim_verdict ${verdict} LIBS pawl_sim pawl_sim_requests)
+pawl_cold_library(pawl_sim_verdict)
+
 # What each step of a host passes through.
 add_sources(hosts host antithesis container_root gap_list host host_machine host_record running_command templates thread_choices)
-pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor)
+pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_verdict pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor)
 
 add_sources(rest host disk_cache file_copies preparation real_inputs)
 add_sources(rest containers compose_file container_setup image_files image_store test_templates)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest properties evaluation property_schedule)
-add_sources(rest verdict causes)
 add_sources(rest plan actions cluster run_style)
-add_sources(rest service driver_history http_calls leader_watch member_watch service_watch)
-add_sources(rest faults fault_mix fault_scheduler run_holds site_table)
-add_sources(rest run loss_log phases server_guide test_composer)
-add_sources(rest roles host_faults property_host request_sites role test_commands traffic workload_run)
-add_sources(rest system own_limits property_results run_results system)
+add_sources(rest service driver_history http_calls leader_watch member_watch members service_watch)
+add_sources(rest faults fault_mix fault_scheduler run_holds site_table site_triggers)
+add_sources(rest run phases test_composer)
+add_sources(rest roles client_role command_role host_faults node_role operated_role properties_role request_sites role server_role
+            test_commands tool_role traffic workload_run)
+add_sources(rest system program_plan run_results system)
 add_sources(rest cli cluster_reader command command_line compose_servers consistency_models flags host_directories
             init_verb node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 pawl_library(pawl_sim_programs ${rest}

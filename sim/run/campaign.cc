@@ -5,6 +5,8 @@
 #include <mutex>
 #include <thread>
 
+#include "sim/oracle/campaign_counts.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -72,6 +74,7 @@ void CampaignSum::add(const RunResult& result) {
   if (runs++ == 0) first_seed = result.seed;
   last_seed = result.seed;
   floors.add(result.floors);
+  counts.add(result.counts);
   marks.add(result.marks, result.strikes);
   if (result.violation)
     ++violations;
@@ -81,6 +84,12 @@ void CampaignSum::add(const RunResult& result) {
   events += result.events;
   acknowledged += result.figure("acknowledged");
   simulated_ms += result.simulated.ns / 1'000'000;
+}
+
+std::string CampaignSum::doubt() const {
+  for (const std::string& reason : {floors.below(), never_succeeded(counts), rarely_answered(counts)})
+    if (!reason.empty()) return reason;
+  return {};
 }
 
 CampaignSum run_campaign(const RunnerSource& source, const CampaignSettings& settings,

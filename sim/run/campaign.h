@@ -38,6 +38,7 @@ struct CampaignSum {
   /// Runs that could not be judged.
   std::uint64_t unknown = 0;
   FloorSum floors;
+  CountSum counts;
   std::uint64_t events = 0;
   std::uint64_t acknowledged = 0;
   std::int64_t simulated_ms = 0;
@@ -46,6 +47,8 @@ struct CampaignSum {
   Performance performance{};
 
   void add(const RunResult& result);
+  /// Why the runs together prove too little. It is empty if they do not.
+  std::string doubt() const;
 };
 
 /// Calls `take` for every run that was made, in the order of the seeds, always from the calling thread.

@@ -55,7 +55,7 @@ std::string runs_on_page(const std::vector<const BadRun*>& runs, const CampaignR
     if (!run->evidence.empty())
       seed = fmt::format(R"(<a href="{}">{}</a>)", timeline_link(run->evidence, page), seed);
     html += fmt::format("<p>{}: {}<br><code>{}</code></p>\n", seed,
-                        page_text(run->violation ? run->violation->detail : run->unknown),
+                        page_text(run->violation ? message_of(*run->violation) : run->unknown),
                         page_text(replay_command(invocation_of(*run, report.invocation), run->seed)));
     if (run == runs.front() && shown > 1)
       html += fmt::format("<details><summary>{} more</summary>", shown - 1);
@@ -64,7 +64,7 @@ std::string runs_on_page(const std::vector<const BadRun*>& runs, const CampaignR
 }
 
 std::string properties_on_page(const CampaignReport& report, const std::filesystem::path& page) {
-  std::vector<PropertyTally> tallies = property_tallies(report.sum.floors.totals());
+  std::vector<PropertyTally> tallies = property_tallies(report.sum.counts);
   if (tallies.empty()) return {};
   const auto has_failed = [](const PropertyTally& tally) { return tally.failed > 0 && !tally.is_known; };
   std::ranges::sort(tallies, {}, [&](const PropertyTally& each) {
@@ -91,9 +91,9 @@ std::string report_on_page(const CampaignReport& report, const std::filesystem::
       fmt::format("<h1>{}</h1>\n<p>{} runs of seeds {} to {}: {} violations, {} unknown.</p>\n",
                   page_text(report.invocation.scenario), sum.runs, sum.first_seed, sum.last_seed,
                   sum.violations, sum.unknown);
-  if (const std::string checked = evidence_summary(sum.floors.totals()); !checked.empty())
+  if (const std::string checked = evidence_summary(sum.counts); !checked.empty())
     html += fmt::format("<p>The runs without a violation {}.</p>\n", page_text(checked));
-  for (const std::string& doubt : {sum.floors.below(), report.incomplete})
+  for (const std::string& doubt : {sum.doubt(), report.incomplete})
     if (!doubt.empty()) html += fmt::format("<p class=other>Unknown: {}</p>\n", page_text(doubt));
   for (const std::string& warning : warnings_of(report))
     html += fmt::format("<p class=other>Warning: {}</p>\n", page_text(warning));
@@ -101,7 +101,7 @@ std::string report_on_page(const CampaignReport& report, const std::filesystem::
   std::vector<const BadRun*> violations;
   std::vector<const BadRun*> unknown;
   for (const BadRun& run : report.bad_runs) {
-    if (run.violation && run.property.empty()) violations.push_back(&run);
+    if (run.violation && run.violation->property.empty()) violations.push_back(&run);
     if (!run.violation && !run.unknown.empty()) unknown.push_back(&run);
   }
   if (!violations.empty()) html += "<h2>Violations</h2>\n" + runs_on_page(violations, report, page);

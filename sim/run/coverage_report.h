@@ -1,22 +1,16 @@
 #pragma once
-// Which functions of real programs a campaign never ran. Each travels as a floor that promises nothing, so
-// shards add them up.
+// Which functions of real programs a campaign never ran.
 
 #include <string>
-#include <string_view>
-#include <vector>
 
-#include "sim/oracle/floors.h"
+#include "sim/oracle/counts.h"
 
 namespace pawl::sim {
 
-/// `group` is a package, a source directory or a file.
-Floor function_count(std::string_view group, std::string_view name, bool has_run);
-
-// These take the totals of a campaign, and are empty if it has counted no function.
+// These take the counts of a campaign, and are empty if it has counted no function.
 /// One line for each group that has functions that never ran.
-std::string coverage_summary(const std::string& scenario, const std::vector<Floor>& totals);
+std::string coverage_summary(const std::string& scenario, const CountSum& counts);
 /// `ran` or `never`, the group and the name of each function, separated by tabs.
-std::string coverage_table(const std::vector<Floor>& totals);
+std::string coverage_table(const CountSum& counts);
 
 }  // namespace pawl::sim

@@ -53,7 +53,7 @@ std::string event_text(const RunProgress& event, const RunResult& result) {
 
 std::string outcome_text(const RunResult& result) {
   if (!result.violation) return "no violation";
-  return fmt::format("{}: {}", result.violation->oracle, result.violation->detail);
+  return fmt::format("{}: {}", result.violation->oracle, message_of(*result.violation));
 }
 
 std::optional<Violation> first_difference(const LoggedRun& a, const LoggedRun& b) {
@@ -82,7 +82,8 @@ std::optional<Violation> first_difference(const LoggedRun& a, const LoggedRun& b
       .step = step,
       .at = event.at,
       .node = HostId{event.node},
-      .rule = std::string(kDeterminismRule.text)};
+      .rule = std::string(kDeterminismRule.text),
+      .about = "the runs differ"};
 }
 
 std::vector<std::string> system_calls_until(std::uint64_t event, const Runner& runner, RunSettings settings) {
@@ -118,6 +119,7 @@ void blame_determinism(RunResult& first, Violation difference, const Runner& run
   first.violation = std::move(difference);
   first.unknown.clear();
   first.floors.clear();
+  first.counts.clear();
 }
 
 }  // namespace

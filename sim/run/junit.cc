@@ -41,7 +41,7 @@ std::string junit_of(const BadRun& run, const CampaignReport& report) {
   const std::string command = replay_line(run, report);
   return junit_case(
       report, fmt::format("seed {}{}", run.seed, run.at_site.empty() ? "" : ' ' + run.at_site),
-      run.violation          ? junit_element("failure", run.violation->oracle, run.violation->detail, command)
+      run.violation ? junit_element("failure", run.violation->oracle, message_of(*run.violation), command)
       : !run.unknown.empty() ? junit_element("error", "unknown", run.unknown, command)
                              : junit_output(fmt::format("too little activity: {}; {}", run.thin, command)));
 }
@@ -62,8 +62,8 @@ void add_property_case(const PropertyTally& tally, const CampaignReport& report,
     const Violation& violation = first.violation.value();
     const std::string text = fmt::format("{}\n{}{}", runs, replay_line(first, report),
                                          first.evidence.empty() ? "" : "\nevidence: " + first.evidence);
-    body = tally.is_known ? junit_skipped("known failure: " + violation.detail) + junit_output(text)
-                          : junit_element("failure", violation.oracle, violation.detail, text);
+    body = tally.is_known ? junit_skipped("known failure: " + message_of(violation)) + junit_output(text)
+                          : junit_element("failure", violation.oracle, message_of(violation), text);
     suite.failures += tally.is_known ? 0 : 1;
   } else if (tally.is_missed) {
     body = junit_element("error", "unknown", "it was never reached", runs);
@@ -77,8 +77,8 @@ void add_property_case(const PropertyTally& tally, const CampaignReport& report,
 
 std::string junit_of(const CampaignReport& report) {
   const CampaignSum& sum = report.sum;
-  const std::string error = report.incomplete.empty() ? sum.floors.below() : report.incomplete;
-  std::string output = evidence_summary(sum.floors.totals());
+  const std::string error = report.incomplete.empty() ? sum.doubt() : report.incomplete;
+  std::string output = evidence_summary(sum.counts);
   for (const std::string& warning : warnings_of(report))
     output += (output.empty() ? "WARNING: " : "\nWARNING: ") + warning;
   const std::string error_element =
@@ -89,11 +89,11 @@ std::string junit_of(const CampaignReport& report) {
                  fmt::format("all of {} runs, seeds {} to {}", sum.runs, sum.first_seed, sum.last_seed),
                  error_element + junit_output(output)),
       1, sum.violations, sum.unknown + (error.empty() ? 0 : 1)};
-  for (const PropertyTally& tally : property_tallies(sum.floors.totals()))
-    add_property_case(tally, report, suite);
+  for (const PropertyTally& tally : property_tallies(sum.counts)) add_property_case(tally, report, suite);
   const BadRun* last = nullptr;
   for (const BadRun& run : report.bad_runs) {
-    if (run.is_known || (last != nullptr && last->seed == run.seed && last->at_site == run.at_site)) continue;
+    if (run.is_known() || (last != nullptr && last->seed == run.seed && last->at_site == run.at_site))
+      continue;
     last = &run;
     suite.cases += junit_of(run, report);
     ++suite.tests;

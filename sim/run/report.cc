@@ -8,7 +8,6 @@
 
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
-#include "sim/oracle/fault_warnings.h"
 #include "sim/oracle/property_counts.h"
 #include "sim/run/coverage_report.h"
 #include "sim/run/site_faults.h"
@@ -49,9 +48,9 @@ std::string verdict_text(const Invocation& invocation, const RunResult& result) 
                        command);
   const Violation& violation = *result.violation;
   return fmt::format("{} seed {}: {} at step {} ({}.{:03} s): {}\n{}",
-                     violated_property(result.floors).is_known ? "KNOWN    " : "VIOLATION", result.seed,
-                     violation.oracle, violation.step, violation.at.ns / 1'000'000'000,
-                     violation.at.ns / 1'000'000 % 1000, printable_text(violation.detail), command);
+                     violation.is_known ? "KNOWN    " : "VIOLATION", result.seed, violation.oracle,
+                     violation.step, violation.at.ns / 1'000'000'000, violation.at.ns / 1'000'000 % 1000,
+                     printable_text(message_of(violation)), command);
 }
 
 std::string summary_text(const std::string& scenario_path, const CampaignSum& sum, Cost cost) {
@@ -61,12 +60,12 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
   const std::string seeds = sum.first_seed == sum.last_seed
                                 ? fmt::format("seed {}", sum.first_seed)
                                 : fmt::format("seeds {} to {}", sum.first_seed, sum.last_seed);
-  const std::string floors = sum.floors.below();
-  const std::string evidence = sum.violations == 0 ? evidence_summary(sum.floors.totals()) : "";
+  const std::string floors = sum.doubt();
+  const std::string evidence = sum.violations == 0 ? evidence_summary(sum.counts) : "";
   std::string warnings;
-  for (const std::string& warning : campaign_warnings(sum.floors.totals()))
+  for (const std::string& warning : campaign_warnings(sum.counts))
     warnings += fmt::format("WARNING   {}: {}\n", scenario_path, warning);
-  const std::string sites = site_summary(sum.floors.totals());
+  const std::string sites = site_summary(sum.counts);
   return fmt::format(
              "{}: {} runs, {} violations, {} unknown, {} low-activity, {}, {} s simulated in {:.1f} s "
              "({:.1f} s of processor), {} requests acknowledged, {} events, {} events per second, "
@@ -81,8 +80,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
          performance_text(sum.performance) +
          (sites.empty() ? "" : fmt::format("{}: {}\n", scenario_path, sites)) +
          (evidence.empty() ? "" : fmt::format("{}: {}\n", scenario_path, evidence)) +
-         property_table(sum.floors.totals(), sum.runs) +
-         coverage_summary(scenario_path, sum.floors.totals()) + warnings +
+         property_table(sum.counts, sum.runs) + coverage_summary(scenario_path, sum.counts) + warnings +
          (floors.empty() ? "" : fmt::format("UNKNOWN   {}: {}\n", scenario_path, floors));
 }
 

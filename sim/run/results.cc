@@ -10,7 +10,6 @@
 #include "checker/history/value.h"
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
-#include "sim/oracle/fault_warnings.h"
 #include "sim/oracle/property_counts.h"
 
 namespace pawl::sim {
@@ -35,14 +34,15 @@ std::string json_of(const BadRun& run, const Invocation& invocation) {
   if (run.violation) {
     text += fmt::format(", \"oracle\": {}, \"step\": {}, \"at_ns\": {}, \"node\": {}, \"detail\": {}",
                         json_text(run.violation->oracle), run.violation->step, run.violation->at.ns,
-                        run.violation->node.value, json_text(run.violation->detail));
+                        run.violation->node.value, json_text(message_of(*run.violation)));
   }
   if (!run.unknown.empty()) text += ", \"unknown\": " + json_text(run.unknown);
   if (!run.thin.empty()) text += ", \"thin\": " + json_text(run.thin);
   if (!run.evidence.empty()) text += ", \"evidence\": " + json_text(run.evidence);
   if (!run.at_site.empty()) text += ", \"at_site\": " + json_text(run.at_site);
-  if (!run.property.empty()) text += ", \"property\": " + json_text(run.property);
-  if (run.is_known) text += ", \"known_failure\": true";
+  if (run.violation && !run.violation->property.empty())
+    text += ", \"property\": " + json_text(run.violation->property);
+  if (run.is_known()) text += ", \"known_failure\": true";
   if (!run.oracles_off.empty()) text += ", \"oracles_off\": " + json_text(run.oracles_off);
   return text + fmt::format(", \"replay\": {}}}",
                             json_text(replay_command(invocation_of(run, invocation), run.seed)));
@@ -88,7 +88,7 @@ std::string performance_field(const Performance& performance) {
 /// A line with its comma; empty if the runs have no properties.
 std::string properties_field(const CampaignSum& sum) {
   std::vector<std::string> properties;
-  for (const PropertyTally& each : property_tallies(sum.floors.totals()))
+  for (const PropertyTally& each : property_tallies(sum.counts))
     properties.push_back(
         fmt::format(R"({{"name": {}, "held": {}, "failed": {}, "not_reached": {}, "known_failure": {}}})",
                     json_text(each.name), each.held, each.failed,
@@ -102,9 +102,14 @@ std::string merge_fields(const CampaignReport& report) {
   for (const Floor& floor : report.sum.floors.totals())
     floors.push_back(fmt::format(R"({}: {{"total": {}, "expected": {}}})", json_text(floor.what), floor.is,
                                  floor.promised));
-  std::string text = fmt::format(R"("program": {}, "scenario_hash": {}, "floors": {{{}}})",
+  std::vector<std::string> counts;
+  for (const Count& count : report.sum.counts.all())
+    counts.push_back(fmt::format(R"({{"what": "{}", "name": {}, "total": {}, "example": {}, "group": {}}})",
+                                 counted_names()[static_cast<std::size_t>(count.what)], json_text(count.name),
+                                 count.total, json_text(count.example), json_text(count.group)));
+  std::string text = fmt::format(R"("program": {}, "scenario_hash": {}, "floors": {{{}}}, "counts": [{}])",
                                  json_text(report.invocation.program), json_text(report.scenario_hash),
-                                 fmt::join(floors, ", "));
+                                 fmt::join(floors, ", "), fmt::join(counts, ", "));
   if (const auto& shard = report.shard)
     text +=
         fmt::format(R"(, "shard": {{"index": {}, "count": {}, "campaign_seed": {}, "campaign_runs": {}}})",
@@ -136,9 +141,9 @@ std::string json_of(const CampaignReport& report) {
       "  }}",
       json_text(report.invocation.scenario), json_text(report.invocation.oracles_off), report.was_interrupted,
       sum.first_seed, sum.last_seed, sum.runs, sum.violations, sum.unknown, sum.floors.thin_runs(),
-      json_text(sum.floors.below()), sum.events, sum.acknowledged, sum.simulated_ms,
-      seconds_of(report.cost.wall), seconds_of(report.cost.processor),
-      json_text(evidence_summary(sum.floors.totals())), json_list(warnings_of(report)), merge_fields(report),
+      json_text(sum.doubt()), sum.events, sum.acknowledged, sum.simulated_ms, seconds_of(report.cost.wall),
+      seconds_of(report.cost.processor), json_text(evidence_summary(sum.counts)),
+      json_list(warnings_of(report)), merge_fields(report),
       performance_field(sum.performance) + properties_field(sum), bad, json_of(sum.marks));
 }
 
@@ -158,15 +163,14 @@ std::string json_text(const std::vector<CampaignReport>& reports) {
 
 std::vector<std::string> warnings_of(const CampaignReport& report) {
   std::vector<std::string> warnings = report.command_warnings;
-  for (std::string& warning : campaign_warnings(report.sum.floors.totals()))
-    warnings.push_back(std::move(warning));
+  for (std::string& warning : campaign_warnings(report.sum.counts)) warnings.push_back(std::move(warning));
   return warnings;
 }
 
 std::vector<const BadRun*> failures_of_property(const CampaignReport& report, const std::string& name) {
   std::vector<const BadRun*> runs;
   for (const BadRun& run : report.bad_runs)
-    if (run.violation && run.property == name) runs.push_back(&run);
+    if (run.violation && run.violation->property == name) runs.push_back(&run);
   std::ranges::sort(runs, {}, [](const BadRun* run) { return std::pair(run->evidence.empty(), run); });
   return runs;
 }

@@ -21,11 +21,10 @@ struct BadRun {
   std::string evidence;
   /// As in RunSettings.
   std::string at_site{};
-  /// The property that the violation breaks, if it is one of real programs.
-  std::string property{};
-  bool is_known = false;
   /// Set if the run had more of them than its campaign, to get past an earlier failure of its seed.
   std::string oracles_off{};
+
+  bool is_known() const { return violation && violation->is_known; }
 };
 
 /// How this run of a campaign was asked for.

@@ -16,6 +16,7 @@
 #include "sim/base/strikes.h"
 #include "sim/choice/stream.h"
 #include "sim/client/fiber.h"
+#include "sim/oracle/counts.h"
 #include "sim/oracle/findings.h"
 #include "sim/oracle/floors.h"
 #include "sim/run/checkpoint.h"
@@ -121,6 +122,8 @@ struct RunResult {
   /// With them: for each kill or power cut that struck by time, the kill at a site that comes closest, as in
   /// RunSettings::at_site.
   std::string kills_by_site{};
+  /// What the campaign adds up.
+  std::vector<Count> counts{};
 
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;

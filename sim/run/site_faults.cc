@@ -16,7 +16,6 @@ namespace {
 constexpr std::array<std::string_view, kSiteFaultKindCount> kSiteFaultNames{
     "kill-process", "crash",       "crash-keep-all", "crash-keep-some", "pause",
     "full-disk",    "failed-disk", "lose-reply",     "delay-reply"};
-constexpr std::string_view kSiteCountPrefix = "faults at site ";
 constexpr std::size_t kSiteIdDigits = 8;
 
 template <class Number>
@@ -108,19 +107,11 @@ std::vector<SiteFault> site_faults_in(const ChoiceList& list) {
   return faults;
 }
 
-Floor site_count(std::uint32_t id, std::uint64_t fault_count) {
-  return {intern(fmt::format("{}{}", kSiteCountPrefix, site_id_text(id))), fault_count, 0};
-}
-
-std::string site_summary(const std::vector<Floor>& totals) {
-  std::uint64_t passed = 0;
-  std::uint64_t struck = 0;
-  for (const Floor& floor : totals) {
-    if (!floor.what.starts_with(kSiteCountPrefix)) continue;
-    ++passed;
-    struck += floor.is > 0 ? 1 : 0;
-  }
-  return passed == 0 ? "" : fmt::format("struck {} of the {} sites that the runs passed", struck, passed);
+std::string site_summary(const CountSum& counts) {
+  const std::vector<Count> sites = counts.of(Counted::SiteFaults);
+  const auto struck = std::ranges::count_if(sites, [](const Count& site) { return site.total > 0; });
+  return sites.empty() ? ""
+                       : fmt::format("struck {} of the {} sites that the runs passed", struck, sites.size());
 }
 
 }  // namespace pawl::sim

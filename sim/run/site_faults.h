@@ -9,7 +9,7 @@
 
 #include "core/base/time.h"
 #include "sim/choice/recording.h"
-#include "sim/oracle/floors.h"
+#include "sim/oracle/counts.h"
 #include "sim/run/site.h"
 
 namespace pawl::sim {
@@ -63,10 +63,7 @@ inline constexpr const char* kOnlyNamedFaults = "only_named_faults";
 std::string site_fault_label(const SiteFault& fault);
 std::vector<SiteFault> site_faults_in(const ChoiceList& list);
 
-/// How many faults have struck a site that the run has passed. As a floor that promises nothing, it adds up
-/// over runs and shards.
-Floor site_count(std::uint32_t id, std::uint64_t fault_count);
-/// For the totals of a campaign, such as "struck 3 of the 5 sites...". Empty if no run has watched any site.
-std::string site_summary(const std::vector<Floor>& totals);
+/// For the counts of a campaign, such as "struck 3 of the 5 sites...". Empty if no run has watched any site.
+std::string site_summary(const CountSum& counts);
 
 }  // namespace pawl::sim

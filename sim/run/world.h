@@ -117,7 +117,7 @@ class World {
   std::string unknown_;
   /// Kept only for the checker.
   std::vector<SimTime> event_times_;
-  std::vector<Floor> success_counts_;
+  std::vector<Count> success_counts_;
 };
 
 template <System S>
@@ -172,10 +172,11 @@ std::string World<S>::run_checker() {
   if constexpr (kUsesChecker) {
     if (!findings_.is_clean()) return {};
     announce(RunProgress::Stage::Check, Event{.at = queue_.now()});
-    return check_history(
-        {history_.to_edn(), checker_model(), checker_init(), [this] { return S::calls_of(history_); },
-         event_times_, stage_ == Stage::Over, &success_counts_},
-        findings_);
+    HistoryCheck check{
+        history_.to_edn(), checker_model(),       checker_init(),  [this] { return S::calls_of(history_); },
+        event_times_,      stage_ == Stage::Over, &success_counts_};
+    if constexpr (requires { S::name_processes(plan_); }) check.name_processes = S::name_processes(plan_);
+    return check_history(check, findings_);
   }
   return {};
 }
@@ -210,6 +211,7 @@ void World<S>::sum_up(RunResult& result) {
   if (findings_.is_clean()) {
     result.unknown = unknown_.empty() ? undecided : unknown_;
     result.floors = floors(result);
+    result.counts = success_counts_;
   }
   result.events = trace_.events();
   result.simulated = queue_.now() - SimTime{};
@@ -374,8 +376,6 @@ void World<S>::end_faults() {
       return std::string("stays impaired until service resumes, possibly with other nodes");
     });
   }
-  if constexpr (requires { S::on_end_of_faults(plan_, nemesis_.story()); })
-    S::on_end_of_faults(plan_, nemesis_.story());
   nemesis_.end(away, how);
   clients_.become_perfect();
   faults_ended_ = queue_.now();
@@ -454,7 +454,6 @@ std::vector<Floor> World<S>::floors(const RunResult& result) const {
     floors.push_back({floor.figure, result.figure(floor.figure), floor.at_least});
   for (std::size_t i = 0; i < plan_.faults.size(); ++i)
     floors.push_back({name_of(plan_.faults[i].kind), nemesis_.occurrences(i), plan_.expect.faults_min});
-  floors.insert(floors.end(), success_counts_.begin(), success_counts_.end());
   return floors;
 }
 

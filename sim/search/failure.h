@@ -10,7 +10,7 @@ namespace pawl::sim {
 
 struct Failure {
   std::string oracle;
-  /// The words of the oracle's detail; `#` stands for each that holds a digit.
+  /// As in Violation.
   std::string about;
   bool operator==(const Failure&) const = default;
 };

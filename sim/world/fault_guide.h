@@ -3,6 +3,7 @@
 
 #include "sim/choice/stream.h"
 #include "sim/system/system.h"
+#include "sim/world/occurrence.h"
 
 namespace pawl::sim {
 
@@ -19,7 +20,9 @@ class FaultGuide {
   /// Whether a fault that is due must wait. It is then tried again within a second.
   virtual bool delays_faults() const = 0;
   /// A fault has begun.
-  virtual void on_fault() = 0;
+  virtual void on_fault(const Occurrence& fault) = 0;
+  /// Whether the hosts may still replicate through a cut of one direction, as real servers do.
+  virtual bool needs_both_directions_cut() const = 0;
 };
 
 }  // namespace pawl::sim

@@ -135,9 +135,9 @@ void Nemesis::strike(std::uint32_t index) {
   if (happened && actor.plan->kind == FaultKind::FullDisk) tell_room();
   // There was nobody to strike: try again soon.
   if (!happened) return plan_next(index, actor.choices->millis("fault.again", {10, 200}, Quiet::Most));
-  if (actor.plan->guide != nullptr) actor.plan->guide->on_fault();
   actor.occurrence = story_.size();
   story_.push_back({actor.plan->kind, actor.host, parts_.queue.now()});
+  if (actor.plan->guide != nullptr) actor.plan->guide->on_fault(story_.back());
   parts_.trace.fault_began(parts_.queue.now(), index, actor.host, name_of(actor.plan->kind), lasts);
   if (parts_.trace.is_told()) explain(index);
   parts_.queue.plan_in(lasts, EventKind::FaultEnds, 0, index, 0);
@@ -302,7 +302,8 @@ bool Nemesis::isolate_leader(Actor& actor) {
   actor.host = leader;
   // Aimed at a message it cuts both ways, which lets the others go on without the node. ONE_WAY does the
   // rest. Real servers mostly get both ways too, because they may still replicate through a cut of one.
-  const std::uint64_t ways = actor.plan->guide != nullptr ? 8 : 3;
+  const std::uint64_t ways =
+      actor.plan->guide != nullptr && actor.plan->guide->needs_both_directions_cut() ? 8 : 3;
   const std::uint64_t way = actor.trapped.message_type.empty() ? actor.choices->choose("fault.way", ways) : 0;
   for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n) {
     if (HostId{n} == leader) continue;
@@ -330,6 +331,8 @@ bool Nemesis::crash_loop(std::uint32_t index) {
     actor.host = any_host(actor);
     actor.crashes_left = 3 + static_cast<std::uint32_t>(actor.choices->choose("fault.loop", 6));
     ++actor.occurrences;
+    if (actor.plan->guide != nullptr)
+      actor.plan->guide->on_fault({actor.plan->kind, actor.host, parts_.queue.now()});
   }
   --actor.crashes_left;
   const Duration down = actor.choices->millis("fault.down", {1, 100}, Quiet::Least);

@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/run/campaign.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -48,11 +50,15 @@ TEST(Floors, AFaultIsPromisedByTheRunsThatHaveIt) {
 }
 
 TEST(Floors, EachKindOfCallMustSucceedInSomeRun) {
-  FloorSum sum;
-  for (int i = 0; i < 30; ++i) sum.add({success_count("read", 5), success_count("cas", 0), {"crash", 0, 0}});
-  EXPECT_EQ(sum.below(), "no cas call ever succeeded");
-  sum.add({success_count("cas", 1)});
-  EXPECT_EQ(sum.below(), "");
+  CampaignSum sum;
+  RunResult run;
+  run.marks.resize(marks::names().size());
+  run.counts = {{Counted::SuccessfulCalls, "read", 5}, {Counted::SuccessfulCalls, "cas", 0}};
+  for (int i = 0; i < 30; ++i) sum.add(run);
+  EXPECT_EQ(sum.doubt(), "no cas call ever succeeded");
+  run.counts = {{Counted::SuccessfulCalls, "cas", 1}};
+  sum.add(run);
+  EXPECT_EQ(sum.doubt(), "");
 }
 
 }  // namespace

@@ -33,8 +33,7 @@ class Scenarios(SimTest):
                                results, "--out", HERE.parents[1] / "build/ci/failures", "--step-timeout", "60",
                                *options], env=os.environ | {"PAWL_BIN": str(BIN)}, capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return {name.removeprefix("assertion reached: ")
-                for name in json.loads(results.read_text())["campaigns"][0]["floors"]}
+        return {it["name"] for it in json.loads(results.read_text())["campaigns"][0]["properties"] if it["held"]}
 
 
 class Quick(Scenarios):

@@ -211,7 +211,6 @@ void check_model(const std::string& model) {
 }
 
 void add_workload(const proto::Driver& driver, const proto::Server& first_block, Cluster& cluster) {
-  constexpr std::uint32_t kUsualCount = 3;
   require_scenario(!driver.has_image(), "driver: an image needs a command, and does not apply to a workload");
   auto block = read_workload_block(driver, {first_block.hosts().begin(), first_block.hosts().end()});
   require_scenario(block.has_value(), block ? "" : "driver: " + block.error());
@@ -230,7 +229,7 @@ void add_workload(const proto::Driver& driver, const proto::Server& first_block,
   DriverWorkload& workload = cluster.workload.emplace(std::move(block->workload));
   workload.first_driver = cluster.driver_count + 1;
   workload.has_fixed_count = driver.has_count();
-  workload.driver_count = driver.has_count() ? driver.count() : kUsualCount + workload.replica_count;
+  workload.driver_count = driver.has_count() ? driver.count() : kUsualClientCount + workload.replica_count;
   for (std::uint32_t index = 1; index <= workload.driver_count; ++index) {
     add_host(cluster, {HostSetup::Role::Driver, fmt::format("c{}", ++cluster.driver_count), index,
                        block->command, files});
@@ -446,12 +445,6 @@ void check_fields_for_servers(const proto::PlainScenario& scenario) {
                        !scenario.disk().has_healed_percent(),
                    "LOST_FOLDER, OLD_FOLDER and healed_percent do not apply to real servers; use an action "
                    "to delete or restore files");
-  for (const proto::Knob& knob : scenario.knob()) {
-    const Range allowed = knob.name() == kSegmentSizeKnob.name ? Range{1, UINT16_MAX} : Range{0, 1'000};
-    require_scenario(
-        knob.min() >= allowed.min && knob.max() <= allowed.max,
-        fmt::format("knob: {} must be between {} and {}", knob.name(), allowed.min, allowed.max));
-  }
 }
 
 Cluster build_cluster(proto::PlainScenario scenario, const std::filesystem::path& scratch) {

@@ -106,7 +106,8 @@ class CommandLine {
     if (has_file_) return true;
     const bool has_program = !flags_.command.empty() || !flags_.bin.empty();
     if (flags_.workload.empty() || !has_program) {
-      complain(has_program ? "external nodes need --workload, one of: " + workload_names()
+      complain(has_program ? "external nodes need --workload, one of: " +
+                                 workload_names(WorkloadKind::Programs::Nodes)
                            : "a scenario is required, or --workload NAME and `-- COMMAND`; see --help");
       return false;
     }

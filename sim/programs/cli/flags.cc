@@ -16,6 +16,7 @@
 #include "sim/programs/cli/consistency_models.h"
 #include "sim/programs/cli/scenario.h"
 #include "sim/programs/cli/shared_fields.h"
+#include "sim/programs/cli/workload_reader.h"
 #include "sim/programs/clients/shipped_clients.h"
 #include "sim/programs/faults/fault_mix.h"
 #include "sim/programs/plan/cluster.h"
@@ -29,6 +30,7 @@ namespace {
 
 constexpr double kDefaultTimeLimit = 10;
 constexpr double kDefaultRate = 20;
+constexpr double kLeastDelayUs = 50;
 constexpr std::uint32_t kClientsPerNode = 2;
 
 /// Names for --nemesis beside those of the faults.
@@ -51,7 +53,8 @@ void set_knob(proto::PlainScenario& scenario, const PlainKnob& which, std::int64
 }
 
 std::optional<proto::Fault::Kind> fault_named(std::string_view name) {
-  if (name == "kill" || name == "corrupt") return proto::Fault::CRASH;
+  if (name == "kill") return proto::Fault::KILL_PROCESS;
+  if (name == "corrupt") return proto::Fault::CRASH;
   for (int kind = 0; kind < kFaultKindCount; ++kind)
     if (name_of(static_cast<FaultKind>(kind)) == name) return static_cast<proto::Fault::Kind>(kind);
   return std::nullopt;
@@ -83,6 +86,13 @@ std::optional<std::int64_t> availability_ppm(const std::string& text) {
   return std::llround(share * 1e6);
 }
 
+/// The scenario is not read yet, so a workload of either kind of program passes.
+std::string workload_complaint(const std::string& name) {
+  if (find_workload_kind(name, WorkloadKind::Programs::Servers)) return {};
+  const auto kind = find_workload_kind(name, WorkloadKind::Programs::Nodes);
+  return kind ? "" : kind.error();
+}
+
 bool wants_all_faults(const Flags& flags) { return std::ranges::count(split_list(flags.nemesis), "all") > 0; }
 
 /// Other flags override what this sets.
@@ -94,8 +104,9 @@ void set_all_faults(const proto::PlainScenario& all, proto::PlainScenario& scena
   scenario.set_faults_min(all.faults_min());
 }
 
-void set_latency(const Flags& flags, proto::Network& network) {
-  constexpr double kLeastUs = 50;
+void set_latency(const Flags& flags, proto::PlainScenario& scenario) {
+  if (!flags.latency && flags.latency_distribution.empty()) return;
+  proto::Network& network = *scenario.mutable_network();
   const std::string& distribution = flags.latency_distribution;
   // The ends of the range, in means.
   std::pair ends{0.5, 2.0};
@@ -104,14 +115,12 @@ void set_latency(const Flags& flags, proto::Network& network) {
   if (distribution == "exponential") ends = {0, 10};
   const double mean_us = flags.latency.value_or(0) * 1e3;
   network.clear_delay_us();
-  set_range(*network.add_delay_us(), std::max(kLeastUs, mean_us * ends.first),
-            std::max(kLeastUs, mean_us * ends.second));
+  set_range(*network.add_delay_us(), std::max(kLeastDelayUs, mean_us * ends.first),
+            std::max(kLeastDelayUs, mean_us * ends.second));
   network.clear_delay_distribution();
   if (distribution.empty()) return;
   network.set_delay_distribution(distribution == "exponential" ? proto::Network::EXPONENTIAL
                                                                : proto::Network::UNIFORM);
-  // As in Maelstrom, the messages of clients do not suffer the latency.
-  set_range(*network.mutable_client_delay_us(), kLeastUs, kLeastUs);
 }
 
 /// --rate and --concurrency replace the scenario's clients.
@@ -215,9 +224,9 @@ void set_server_faults(const Flags& flags, proto::PlainScenario& scenario) {
   for (const proto::Fault& fault : std::exchange(*scenario.mutable_fault(), {}))
     fault.hosts().empty() ? void(*scenario.add_fault() = fault) : named.push_back(fault);
   if (wants_all_faults(flags)) {
-    const proto::PlainScenario all = all_server_faults();
+    const proto::PlainScenario all =
+        all_faults(has_application(scenario) ? ProgramKind::Application : ProgramKind::Servers);
     set_all_faults(all, scenario);
-    if (has_application(scenario)) scenario.mutable_fault()->MergeFrom(all_request_faults().fault());
     set_mix(all.mix(), scenario);
     proto::Span& span = *scenario.mutable_span();
     // An action must lie within the shortest run.
@@ -236,7 +245,7 @@ void set_server_faults(const Flags& flags, proto::PlainScenario& scenario) {
     for (const proto::Fault& fault : named) *scenario.add_fault() = fault;
 }
 
-void apply_hold_flags(Flags& flags, proto::PlainScenario& scenario) {
+void apply_hold_flags(const Flags& flags, proto::PlainScenario& scenario) {
   const std::vector<std::string> faults = split_list(flags.nemesis);
   if (!flags.hold_in.empty()) scenario.mutable_holds()->clear_only_in();
   for (const std::string& pattern : split_list(flags.hold_in)) scenario.mutable_holds()->add_only_in(pattern);
@@ -244,22 +253,48 @@ void apply_hold_flags(Flags& flags, proto::PlainScenario& scenario) {
   if (flags.nemesis == "none" && flags.hold_in.empty()) scenario.mutable_holds()->set_runs_percent(0);
   if (flags.holds_percent)
     scenario.mutable_holds()->set_runs_percent(static_cast<std::uint32_t>(*flags.holds_percent));
-  flags.hold_in.clear();
-  flags.holds_percent.reset();
-  flags.wants_coverage = false;
 }
 
-/// Takes those that it applies out of `flags`. The schema's `timeout_ms` does not suit real programs.
-void apply_shared_flags(Flags& flags, std::uint32_t timeout_ms, proto::PlainScenario& scenario) {
+/// For real servers, these flags change the driver block that has a workload. Returns what is wrong.
+std::string set_workload_block(const Flags& flags, proto::PlainScenario& scenario) {
+  if (flags.workload.empty() && flags.consistency_models.empty() && flags.concurrency.empty() && !flags.rate)
+    return {};
+  const auto driver =
+      std::ranges::find_if(*scenario.mutable_driver(), std::mem_fn(&proto::Driver::has_client));
+  if (driver == scenario.mutable_driver()->end() || scenario.server().empty())
+    return "--workload, --level, --concurrency and --rate need a server block, and a driver with a client";
+  if (flags.rate == 0.0) return "--rate must be above 0 for real servers";
+  if (!flags.workload.empty()) driver->set_workload(flags.workload);
+  if (!flags.consistency_models.empty())
+    driver->set_level(strongest_level(split_list(flags.consistency_models))->name);
+  const int servers = driver->servers().empty() ? scenario.server(0).hosts_size() : driver->servers_size();
+  if (const auto count = client_count(flags.concurrency, static_cast<std::uint32_t>(servers)))
+    driver->set_count(*count);
+  const double clients = driver->has_count()
+                             ? driver->count()
+                             : static_cast<double>(kUsualClientCount) + driver->replicas_size();
+  if (flags.rate)
+    driver->set_interval_ms(static_cast<std::uint32_t>(std::clamp(1e3 * clients / *flags.rate, 1.0, 60e3)));
+  return {};
+}
+
+/// The schema's `timeout_ms` does not suit real programs.
+void apply_shared_flags(const Flags& flags, std::uint32_t timeout_ms, proto::PlainScenario& scenario) {
   apply_hold_flags(flags, scenario);
-  if (const auto cpus = std::exchange(flags.cpus, std::nullopt))
-    scenario.set_cpus(static_cast<std::uint32_t>(*cpus));
-  if (!flags.file_system.empty()) scenario.set_file_system(std::exchange(flags.file_system, {}));
-  if (!flags.at_site.empty()) scenario.add_at_site(std::exchange(flags.at_site, {}));
-  if (const auto limit = std::exchange(flags.time_limit, std::nullopt)) {
+  if (flags.cpus) scenario.set_cpus(static_cast<std::uint32_t>(*flags.cpus));
+  if (!flags.file_system.empty()) scenario.set_file_system(flags.file_system);
+  if (!flags.at_site.empty()) scenario.add_at_site(flags.at_site);
+  if (flags.time_limit) {
     scenario.mutable_span()->clear_faults_ms();
-    scenario.mutable_span()->add_faults_ms(static_cast<std::uint32_t>(*limit * 1e3));
+    scenario.mutable_span()->add_faults_ms(static_cast<std::uint32_t>(*flags.time_limit * 1e3));
   }
+  for (const auto& [knob, value] : {std::pair{kKeyCountKnob, flags.key_count},
+                                    {kTransactionLengthKnob, flags.max_txn_length},
+                                    {kWritesPerKeyKnob, flags.max_writes_per_key},
+                                    {kStallKnob, flags.stall_permille}})
+    if (value) set_knob(scenario, knob, static_cast<std::int64_t>(*value), static_cast<std::int64_t>(*value));
+  if (const auto ppm = availability_ppm(flags.availability))
+    set_knob(scenario, kAvailabilityKnob, *ppm, *ppm);
   if (!scenario.has_timeout_ms()) scenario.set_timeout_ms(timeout_ms);
   if (!scenario.span().has_minority_away_percent()) scenario.mutable_span()->set_minority_away_percent(0);
 }
@@ -271,8 +306,9 @@ std::vector<Option> options_of(Flags& flags) {
   using Amount = Bounded<double, std::optional<double>>;
   return {
       {.name = "-w,--workload",
-       .about = "run the program that follows `--` as each node, under this Maelstrom workload: " +
-                workload_names(),
+       .about = fmt::format("run the program that follows `--` as each node, under one of these workloads: "
+                            "{}; for real servers, replace the driver's workload",
+                            workload_names(WorkloadKind::Programs::Nodes)),
        .place = &flags.workload,
        .complaint = workload_complaint},
       {.name = "--bin",
@@ -321,24 +357,26 @@ std::vector<Option> options_of(Flags& flags) {
        .about = "number of external nodes (default 3)",
        .place = Count{&flags.node_count, 1, 30}},
       {.name = "--time-limit",
-       .about = "simulated seconds of requests and faults for external nodes (default 10)",
+       .about = "simulated seconds of requests and faults (default 10 for nodes)",
        .place = Amount{&flags.time_limit, 0.1, 3'600}},
       {.name = "--rate",
-       .about = "approximate requests per simulated second to external nodes (default 20); 0: none until the "
-                "faults have ended",
+       .about = "approximate requests per simulated second of a workload (default 20 for nodes); for nodes, "
+                "0 makes none until the faults have ended",
        .place = Amount{&flags.rate, 0, 100'000}},
       {.name = "--concurrency",
-       .about = "number of clients of external nodes; 2n means two per node (the default)",
+       .about = "number of clients of a workload; 2n means two per node or server (default 2n for nodes, and "
+                "3 for servers)",
        .place = &flags.concurrency,
        .complaint =
            [](const std::string& text) {
              return client_count(text, 1) ? "" : fmt::format("'{}' is not a count such as 4 or 2n", text);
            }},
       {.name = "--latency",
-       .about = "mean network delay for external nodes, in ms (default: varies by seed)",
+       .about = "mean network delay, in ms (default: varies by seed)",
        .place = Amount{&flags.latency, 0, 10'000}},
       {.name = "--latency-dist",
-       .about = "distribution of --latency: constant, uniform or exponential; clients then have no latency",
+       .about = "distribution of --latency: constant, uniform or exponential; the clients of nodes then have "
+                "no latency",
        .place = &flags.latency_distribution,
        .complaint =
            [](const std::string& name) {
@@ -346,9 +384,9 @@ std::vector<Option> options_of(Flags& flags) {
              return is_known ? "" : fmt::format("'{}' is not constant, uniform or exponential", name);
            }},
       {.name = "--nemesis",
-       .about = "comma-separated faults for external nodes or real servers, such as partition (the default "
-                "of nodes), crash, "
-                "crash-all, corrupt, pause, loss, duplicate or none; `all` draws another mix for each seed",
+       .about = "comma-separated faults for real programs, such as partition (the default of nodes), kill "
+                "(of the process), crash (a power cut), crash-all, corrupt, pause, loss, duplicate or none; "
+                "`all` draws another mix for each seed",
        .place = &flags.nemesis,
        .complaint = nemesis_complaint},
       {.name = "--nemesis-interval",
@@ -368,7 +406,7 @@ std::vector<Option> options_of(Flags& flags) {
              return level ? "" : level.error();
            }},
       {.name = "--availability",
-       .about = "share of the calls to external nodes that must succeed: 0 (the default) to 1, or total",
+       .about = "share of a workload's calls that must succeed: 0 (the default) to 1, or total",
        .place = &flags.availability,
        .complaint =
            [](const std::string& text) {
@@ -377,13 +415,13 @@ std::vector<Option> options_of(Flags& flags) {
                         : fmt::format("'{}' is neither a number from 0 to 1 nor total", text);
            }},
       {.name = "--allow-silent-nodes",
-       .about = "pass a run in which some external nodes never answer after the faults",
+       .about = "pass a run in which some nodes or servers never answer after the faults",
        .place = &flags.allows_silent_nodes},
       {.name = "--stall-permille",
-       .about = "how often a thread of an external node stalls for up to 300 ms (default: 0 to 10, by seed)",
+       .about = "how often a thread stalls for up to 300 ms (default for nodes: 0 to 10, by seed)",
        .place = Count{&flags.stall_permille, 0, 1'000}},
       {.name = "--key-count",
-       .about = "keys in use at once in the lin-kv, kafka and transaction workloads",
+       .about = "keys in use at once in the register, kafka and transaction workloads",
        .place = Count{&flags.key_count, 1, 1'000}},
       {.name = "--max-txn-length",
        .about = "most operations in a transaction (default 4)",
@@ -431,9 +469,12 @@ proto::PlainScenario default_scenario(const Flags& flags) {
   return scenario;
 }
 
-Flags apply_server_flags(Flags flags, proto::PlainScenario& scenario) {
-  apply_shared_flags(flags, 6'000, scenario);
+std::string apply_server_flags(Flags flags, proto::PlainScenario& scenario) {
+  if (!flags.command.empty() || !flags.bin.empty() || flags.node_count || !flags.topology.empty())
+    return "a command, --bin, --node-count and --topology do not apply to real servers";
+  if (std::string complaint = set_workload_block(flags, scenario); !complaint.empty()) return complaint;
   google::protobuf::RepeatedPtrField<proto::Fault> own;
+  apply_shared_flags(flags, 6'000, scenario);
   if (scenario.all_faults() && flags.nemesis.empty()) {
     own.Swap(scenario.mutable_fault());
     flags.nemesis = "all";
@@ -441,13 +482,13 @@ Flags apply_server_flags(Flags flags, proto::PlainScenario& scenario) {
   set_server_faults(flags, scenario);
   scenario.mutable_fault()->MergeFrom(own);
   scenario.clear_all_faults();
+  set_latency(flags, scenario);
   if (!flags.recorded_images.empty()) scenario.set_recorded_images(flags.recorded_images);
-  flags.nemesis = flags.keep = flags.recorded_images = "";
-  flags.nemesis_interval.reset();
-  return flags;
+  if (flags.allows_silent_nodes) scenario.add_may_stay_passive(std::string(kEveryMember));
+  return {};
 }
 
-void apply_node_flags(Flags flags, proto::PlainScenario& scenario) {
+void apply_node_flags(const Flags& flags, proto::PlainScenario& scenario) {
   apply_shared_flags(flags, 3'000, scenario);
   if (!flags.command.empty() || !flags.bin.empty()) scenario.clear_command();
   if (!flags.bin.empty()) scenario.add_command(flags.bin.contains('/') ? flags.bin : "./" + flags.bin);
@@ -455,19 +496,15 @@ void apply_node_flags(Flags flags, proto::PlainScenario& scenario) {
   if (!flags.workload.empty()) scenario.set_workload(flags.workload);
   if (!flags.topology.empty()) scenario.set_topology(flags.topology);
   if (!flags.consistency_models.empty()) scenario.set_consistency_models(flags.consistency_models);
-  if (wants_all_faults(flags)) set_all_faults(all_faults(), scenario);
+  if (wants_all_faults(flags)) set_all_faults(all_faults(ProgramKind::Nodes), scenario);
   if (flags.node_count) {
     scenario.clear_nodes();
     scenario.add_nodes(static_cast<std::uint32_t>(*flags.node_count));
   }
-  if (flags.latency || !flags.latency_distribution.empty()) set_latency(flags, *scenario.mutable_network());
-  for (const auto& [knob, value] : {std::pair{kKeyCountKnob, flags.key_count},
-                                    {kTransactionLengthKnob, flags.max_txn_length},
-                                    {kWritesPerKeyKnob, flags.max_writes_per_key},
-                                    {kStallKnob, flags.stall_permille}})
-    if (value) set_knob(scenario, knob, static_cast<std::int64_t>(*value), static_cast<std::int64_t>(*value));
-  if (const auto ppm = availability_ppm(flags.availability))
-    set_knob(scenario, kAvailabilityKnob, *ppm, *ppm);
+  set_latency(flags, scenario);
+  // As in Maelstrom, the messages of clients do not suffer a latency that has a distribution.
+  if (!flags.latency_distribution.empty())
+    set_range(*scenario.mutable_network()->mutable_client_delay_us(), kLeastDelayUs, kLeastDelayUs);
   if (flags.allows_silent_nodes) set_knob(scenario, kSilentNodesKnob, 1, 1);
   set_clients(flags, scenario);
   set_faults(flags, scenario);

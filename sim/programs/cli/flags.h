@@ -53,8 +53,8 @@ std::string shell_words_of(const Flags& flags);
 /// The scenario that is used without a file, before the flags are applied.
 proto::PlainScenario default_scenario(const Flags& flags);
 // The flags must have passed the checks of their options.
-void apply_node_flags(Flags flags, proto::PlainScenario& scenario);
-/// Returns the flags that do not apply to real servers.
-Flags apply_server_flags(Flags flags, proto::PlainScenario& scenario);
+void apply_node_flags(const Flags& flags, proto::PlainScenario& scenario);
+/// Returns what is wrong, or an empty string.
+std::string apply_server_flags(Flags flags, proto::PlainScenario& scenario);
 
 }  // namespace pawl::sim::external

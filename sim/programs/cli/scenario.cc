@@ -46,25 +46,7 @@ std::expected<proto::PlainScenario, std::string> read_scenario_message(const std
   return message;
 }
 
-std::string knob_complaint(const proto::Knob& knob, const WorkloadKind& workload) {
-  const std::string& name = knob.name();
-  const bool is_about_keys = name == kKeyCountKnob.name || name == kWritesPerKeyKnob.name;
-  const bool is_about_transactions = name == kTransactionLengthKnob.name;
-  if ((is_about_keys && workload.key_count == 0) || (is_about_transactions && !workload.has_transactions()))
-    return fmt::format("{} does not apply to the {} workload", name, workload.name);
-  const std::int64_t least = is_about_keys || is_about_transactions ? 1 : 0;
-  std::int64_t most = 1'000;
-  if (name == kWritesPerKeyKnob.name || name == kAvailabilityKnob.name) most = 1'000'000;
-  if (name == kTimeoutKnob.name || name == kSettleKnob.name) most = 60'000;
-  if (name == kSilentNodesKnob.name) most = 1;
-  if (knob.min() >= least && knob.max() <= most) return {};
-  return fmt::format("knob: {} must be between {} and {}", name, least, most);
-}
-
-std::string settings_complaint(const proto::PlainScenario& scenario) {
-  if (!scenario.has_workload()) return "external nodes need --workload, one of: " + workload_names();
-  const WorkloadKind* workload = find_workload_kind(scenario.workload());
-  if (workload == nullptr) return workload_complaint(scenario.workload());
+std::string settings_complaint(const proto::PlainScenario& scenario, const WorkloadKind* workload) {
   if (scenario.command().empty()) return "no program to run as the nodes; add `-- COMMAND`";
   if (scenario.has_topology() && !workload->has_topology())
     return "a topology applies only to the broadcast workload";
@@ -74,17 +56,20 @@ std::string settings_complaint(const proto::PlainScenario& scenario) {
     return "consistency models apply only to the transaction workloads";
   if (!scenario.disk().lazy_ms().empty() || !scenario.network().wire_round_trip_permille().empty())
     return "lazy_ms and wire_round_trip_permille do not apply to external nodes";
-  for (const proto::Knob& knob : scenario.knob())
-    if (std::string complaint = knob_complaint(knob, *workload); !complaint.empty()) return complaint;
   return {};
 }
 
 std::expected<Cluster, std::string> node_cluster_of(const proto::PlainScenario& scenario) {
-  if (std::string complaint = settings_complaint(scenario); !complaint.empty())
+  if (!scenario.has_workload())
+    return std::unexpected("external nodes need --workload, one of: " +
+                           workload_names(WorkloadKind::Programs::Nodes));
+  const auto kind = find_workload_kind(scenario.workload(), WorkloadKind::Programs::Nodes);
+  if (!kind) return std::unexpected(kind.error());
+  const WorkloadKind* const workload = *kind;
+  if (std::string complaint = settings_complaint(scenario, workload); !complaint.empty())
     return std::unexpected(complaint);
   auto program = resolve_command({scenario.command().begin(), scenario.command().end()});
   if (!program) return std::unexpected(program.error());
-  const WorkloadKind* workload = find_workload_kind(scenario.workload());
   Cluster cluster;
   cluster.nodes = NodeSetup{std::move(*program)};
   if (workload->has_topology())
@@ -139,8 +124,8 @@ std::expected<ScenarioFile, std::string> read_external_scenario(const std::strin
   const bool has_servers = has_server_blocks(*message);
   if (!has_servers)
     apply_node_flags(flags, *message);
-  else if (const std::string rest = shell_words_of(apply_server_flags(flags, *message)); !rest.empty())
-    return refuse("these flags do not apply to real servers: " + rest);
+  else if (const std::string complaint = apply_server_flags(flags, *message); !complaint.empty())
+    return refuse(complaint);
   const std::filesystem::path directory = std::filesystem::absolute(path.empty() ? "." : path).parent_path();
   proto::PlainScenario saved = *message;
   resolve_files(*message, directory);
@@ -192,17 +177,6 @@ std::expected<ScenarioFile, std::string> read_external_scenario(const std::strin
   file.each_site = each_site;
   file.has_default_campaign = message->at_site().empty() && !message->has_choices();
   return file;
-}
-
-std::string workload_names() {
-  std::vector<std::string_view> names;
-  for (const WorkloadKind& kind : workload_kinds()) names.push_back(kind.name);
-  return fmt::format("{}", fmt::join(names, ", "));
-}
-
-std::string workload_complaint(const std::string& name) {
-  if (find_workload_kind(name) != nullptr) return {};
-  return fmt::format("there is no workload '{}'; the workloads are: {}", name, workload_names());
 }
 
 std::string topology_complaint(const std::string& name) {

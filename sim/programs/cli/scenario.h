@@ -19,8 +19,6 @@ std::expected<ScenarioFile, std::string> read_external_scenario(const std::strin
                                                                 const std::filesystem::path& scratch);
 
 // Flags and scenario files share these checks. A complaint is empty if the value is good.
-std::string workload_names();
-std::string workload_complaint(const std::string& name);
 std::string topology_complaint(const std::string& name);
 std::vector<std::string> split_list(const std::string& list);
 

@@ -56,7 +56,7 @@ std::string faults_complaint(const proto::PlainScenario& scenario, const Cluster
     const std::string_view aim = is_at_requests ? kRequestAim : kSiteAim;
     if (is_at_requests && cluster.nodes)
       return "fault: aim_at \"request\" is for real servers; nodes have at_message";
-    if (!site_fault_kind_of(static_cast<FaultKind>(fault.kind()), aim))
+    if (!site_fault_kind_of(static_cast<FaultKind>(fault.kind()), is_at_requests))
       return fmt::format("fault: aim_at {:?} requires {}", aim,
                          is_at_requests ? "KILL_PROCESS, PAUSE, RESET or HOLD_MESSAGES"
                                         : "CRASH, KILL_PROCESS, PAUSE, FULL_DISK or FAILED_DISK");
@@ -64,6 +64,25 @@ std::string faults_complaint(const proto::PlainScenario& scenario, const Cluster
       return fmt::format("fault: aim_at {:?} cannot be combined with other aims or leader_percent", aim);
   }
   return {};
+}
+
+/// `workload` may be null.
+std::string knob_complaint(const proto::Knob& knob, const WorkloadKind* workload) {
+  const std::string& name = knob.name();
+  const bool is_about_keys = name == kKeyCountKnob.name || name == kWritesPerKeyKnob.name;
+  const bool is_about_transactions = name == kTransactionLengthKnob.name;
+  if (workload == nullptr && (is_about_keys || is_about_transactions || name == kAvailabilityKnob.name))
+    return fmt::format("{} needs a driver with a workload", name);
+  if ((is_about_keys && workload->key_count == 0) || (is_about_transactions && !workload->has_transactions()))
+    return fmt::format("{} does not apply to the {} workload", name, workload->name);
+  const std::int64_t least = is_about_keys || is_about_transactions || name == kSegmentSizeKnob.name ? 1 : 0;
+  std::int64_t most = 1'000;
+  if (name == kWritesPerKeyKnob.name || name == kAvailabilityKnob.name) most = 1'000'000;
+  if (name == kTimeoutKnob.name || name == kSettleKnob.name) most = 60'000;
+  if (name == kSegmentSizeKnob.name) most = UINT16_MAX;
+  if (name == kSilentNodesKnob.name) most = 1;
+  if (knob.min() >= least && knob.max() <= most) return {};
+  return fmt::format("knob: {} must be between {} and {}", name, least, most);
 }
 
 }  // namespace
@@ -74,6 +93,10 @@ std::string file_system_complaint(const std::string& name) {
 }
 
 std::string read_shared_fields(const proto::PlainScenario& scenario, Cluster& cluster) {
+  for (const proto::Knob& knob : scenario.knob())
+    if (std::string complaint = knob_complaint(knob, cluster.workload ? cluster.workload->kind : nullptr);
+        !complaint.empty())
+      return complaint;
   MachineSettings& machine = cluster.machine;
   if (scenario.has_cpus()) machine.cpu_count = scenario.cpus();
   if (machine.cpu_count < 1 || machine.cpu_count > kCpusMax)

@@ -45,10 +45,12 @@ void set_maelstrom_defaults(Flags& flags) {
 
 /// Maelstrom ignores them; `run` refuses them.
 void drop_flags_of_other_workloads(Flags& flags) {
-  const WorkloadKind& workload = *find_workload_kind(flags.workload);
+  const auto kind = find_workload_kind(flags.workload, WorkloadKind::Programs::Nodes);
+  if (!kind) return;
+  const WorkloadKind& workload = **kind;
   const auto drop_unless = [&]<class Value>(bool applies, std::string_view name, Value& value) {
     if (applies || std::exchange(value, {}) == Value{}) return;
-    warn(fmt::format("{} does not apply to the {} workload", name, workload.name));
+    warn(fmt::format("{} does not apply to the {} workload", name, flags.workload));
   };
   drop_unless(workload.has_topology(), "--topology", flags.topology);
   drop_unless(workload.has_transactions(), "--consistency-models", flags.consistency_models);

@@ -31,20 +31,9 @@ std::string numbers_complaint(const proto::Driver& driver) {
   return driver.count() == 0 ? "a workload needs a count of at least 1" : "";
 }
 
-std::expected<const WorkloadKind*, std::string> kind_of_driver(const proto::Driver& driver) {
-  std::vector<std::string_view> names;
-  for (const WorkloadKind& kind : server_workload_kinds()) {
-    if (kind.name == driver.workload()) return &kind;
-    names.push_back(kind.name);
-  }
-  const std::string fault =
-      driver.has_workload() ? fmt::format("there is no workload {:?}", driver.workload()) : "name a workload";
-  return std::unexpected(fmt::format("{}; the workloads are: {}", fault, fmt::join(names, ", ")));
-}
-
 std::expected<std::string, std::string> model_of_driver(const proto::Driver& driver,
                                                         const WorkloadKind& kind) {
-  const bool has_levels = kind.name == "list-append";
+  const bool has_levels = kind.has_transactions();
   if (driver.has_level() && (!has_levels || driver.has_model()))
     return std::unexpected("level applies only to list-append, and not beside a model");
   if (driver.has_model() && kind.checker_model.empty())
@@ -62,7 +51,7 @@ std::expected<std::string, std::string> model_of_driver(const proto::Driver& dri
 /// Returns what is wrong, or an empty string.
 std::string use_shipped_client(const ShippedClient& client, const proto::Driver& driver,
                                WorkloadBlock& block) {
-  if (std::ranges::count(client.workloads, driver.workload()) == 0)
+  if (std::ranges::count(client.workloads, block.workload.kind->name) == 0)
     return fmt::format("the {} client has no workload {}; it has: {}", client.name, driver.workload(),
                        fmt::join(client.workloads, ", "));
   const auto python = python_for(client);
@@ -109,7 +98,7 @@ std::expected<WorkloadBlock, std::string> read_workload_block(const proto::Drive
         "workload, client, level, servers, replicas, interval_ms, bulk_mb and final_timeout_ms do not "
         "apply beside a command");
   if (driver.has_endless()) return std::unexpected("endless applies only to a command");
-  const auto kind = kind_of_driver(driver);
+  const auto kind = find_workload_kind(driver.workload(), WorkloadKind::Programs::Servers);
   if (!kind) return std::unexpected(kind.error());
   if (driver.client().empty()) return std::unexpected(missing_client_complaint());
   if (std::string complaint = numbers_complaint(driver); !complaint.empty())
@@ -133,7 +122,7 @@ std::expected<WorkloadBlock, std::string> read_workload_block(const proto::Drive
     if (std::string complaint = use_shipped_client(*shipped, driver, block); !complaint.empty())
       return std::unexpected(complaint);
   // Bulk data is written to registers. The HTTP client has only the operations that it has templates for.
-  const bool has_registers = driver.workload().ends_with("register") || (shipped && shipped->name != "http");
+  const bool has_registers = (*kind)->name.ends_with("register") || (shipped && shipped->name != "http");
   if (driver.bulk_mb().empty())
     block.workload.bulk_mib.assign(kUsualBulkMib.begin(),
                                    kUsualBulkMib.begin() + (has_registers ? kUsualBulkMib.size() : 1));

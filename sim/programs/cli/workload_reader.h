@@ -13,6 +13,9 @@ class Driver;
 
 namespace pawl::sim::external {
 
+/// A workload has so many clients unless its block says otherwise, and one more for each replica.
+inline constexpr std::uint32_t kUsualClientCount = 3;
+
 struct WorkloadBlock {
   /// Without its drivers' numbers.
   DriverWorkload workload;

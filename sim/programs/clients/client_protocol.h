@@ -33,7 +33,7 @@ class ValueTexts {
 
 class ClientProtocol {
  public:
-  /// `workload` is one of server_workload_kinds().
+  /// `workload` is the WorkloadKind::name of a workload for servers.
   ClientProtocol(std::string_view workload, std::uint64_t value_size_max);
 
   /// Without a line feed.

@@ -2,6 +2,7 @@
 // What `--nemesis all` stands for: a scenario from which each seed draws its own faults, rates and latencies.
 
 #include <array>
+#include <cstdint>
 
 #include "sim/choice/stream.h"
 
@@ -12,12 +13,16 @@ class PlainScenario;
 
 namespace pawl::sim::external {
 
-/// Has only faults that a node with a disk and a correct protocol survives: none damages or removes data.
-proto::PlainScenario all_faults();
-/// The same for real servers. It also has a span and a mix.
-proto::PlainScenario all_server_faults();
-/// What an application gets beside those. It has only faults.
-proto::PlainScenario all_request_faults();
+enum class ProgramKind : std::uint8_t {
+  Nodes,
+  Servers,
+  /// These are servers beside which programs of the user's own send requests.
+  Application,
+};
+
+/// All kinds of program get the same faults by timers and at sites of the disk, and none of those damages
+/// data that was synced. Each kind has its own pace, and faults for its own messages or requests.
+proto::PlainScenario all_faults(ProgramKind programs);
 
 /// In ms. Failure detectors mostly wait for 10 to 30 s, and a failover takes some more.
 inline constexpr std::array<Range, 6> kUsualOutages{{{5'000, 20'000},

@@ -1,224 +1,205 @@
+// The parts of FaultScheduler for the timers and the actions. site_triggers.cc has the part for sites.
+
 #include "sim/programs/faults/fault_scheduler.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
-#include "sim/base/strings.h"
+#include "core/base/check.h"
+#include "sim/linux/base/text.h"
 
 namespace pawl::sim::external {
 namespace {
 
-/// An aimed fault strikes one site in 16 at its first visit, which may be its only one.
-constexpr std::uint64_t kFirstVisitPpm = 62'500;
-/// A kill or a lost reply matters so many times more often at a write than at a read.
-constexpr std::size_t kWeightOfWrites = 4;
-/// Of a request in the text of a fault.
-constexpr std::size_t kRequestShownSize = 160;
+/// The clients keep their pace for so long at both ends of an outage.
+constexpr Duration kLoadWithinOutage = milliseconds(1'500);
+
+/// Returns null for a fault that is no action, or that is over.
+const OperatorAction* open_action(const Fault& fault) {
+  const auto* const action = std::get_if<const OperatorAction*>(&fault.kind);
+  return action != nullptr && fault.progress != Fault::Progress::Over ? *action : nullptr;
+}
 
 }  // namespace
 
-std::optional<SiteFaultKind> site_fault_kind_of(FaultKind kind, std::string_view aim) {
-  const auto only_for = [&](std::string_view wanted, SiteFaultKind result) {
-    return aim == wanted ? std::optional(result) : std::nullopt;
+FaultScheduler::FaultScheduler(const Parts& parts, std::span<const PlannedAction> actions)
+    : parts_(parts), actions_left_(actions.size()) {
+  for (const PlannedAction& planned : actions) add({planned.action, {{planned.host}}, Moment{planned.at}});
+}
+
+std::vector<FaultPlan> FaultScheduler::timed_plans() {
+  std::vector<FaultPlan> plans;
+  for (const Fault& fault : faults_) {
+    const auto* const timer = std::get_if<TimerOrMessage>(&fault.trigger);
+    if (timer == nullptr) continue;
+    FaultPlan& plan = plans.emplace_back(timer->plan);
+    plan.guide = this;
+    for (const std::uint32_t host : fault.target.hosts) plan.hosts.push_back(host + 1);
+  }
+  return plans;
+}
+
+void FaultScheduler::enter(Phase phase) {
+  phase_ = phase;
+  if (phase != Phase::Recovering) return;
+  // Recurring actions end with the faults.
+  actions_left_ -= std::erase_if(faults_, [](const Fault& fault) {
+    const OperatorAction* const action = open_action(fault);
+    return action != nullptr && action->every_ms && fault.progress == Fault::Progress::Waiting;
+  });
+}
+
+HostId FaultScheduler::leader() const {
+  // The world knows a leader of nodes by their hints.
+  if (parts_.cluster.nodes) return kNoHost;
+  std::vector<std::uint32_t> leaders = parts_.leaders.leaders();
+  std::erase_if(leaders, [&](std::uint32_t server) { return spares(HostId{server + 1U}); });
+  return leaders.empty() ? kNoHost : HostId{leaders[timed_count_ % leaders.size()] + 1U};
+}
+
+HostId FaultScheduler::stand_in(Stream& choices) {
+  const Cluster& cluster = parts_.cluster;
+  std::vector<HostId> members;
+  for (std::uint32_t i = 0; i < cluster.server_count && !cluster.nodes; ++i) {
+    if (spares(HostId{i + 1U})) continue;
+    // Hints will name the next leader. A log may never do so, as when the same server has only restarted.
+    if (!cluster.hosts[i].leader.is_set() && parts_.leaders.has_seen_leader_of(cluster.group_of(i)))
+      return kNoHost;
+    if (!cluster.hosts[i].is_tool) members.push_back(HostId{i + 1U});
+  }
+  if (members.empty()) return kNoHost;
+  stand_in_turn_ =
+      stand_in_turn_ ? *stand_in_turn_ + 1 : choices.choose("fault.first_member", members.size(), 0);
+  return members[*stand_in_turn_ % members.size()];
+}
+
+/// Absent servers are spared too, unless that leaves none.
+bool FaultScheduler::spares(HostId host) const {
+  const auto is_absent = [&](std::uint32_t server) {
+    return is_named_as_spared(server) || parts_.members.is_absent(server);
   };
-  switch (kind) {
-    case FaultKind::KillProcess: return SiteFaultKind::KillProcess;
-    case FaultKind::Pause: return SiteFaultKind::Pause;
-    case FaultKind::Crash: return only_for(kSiteAim, SiteFaultKind::CrashKeepSome);
-    case FaultKind::FullDisk: return only_for(kSiteAim, SiteFaultKind::FullDisk);
-    case FaultKind::FailedDisk: return only_for(kSiteAim, SiteFaultKind::FailedDisk);
-    case FaultKind::Reset: return only_for(kRequestAim, SiteFaultKind::LoseReply);
-    case FaultKind::HoldMessages: return only_for(kRequestAim, SiteFaultKind::DelayReply);
-    default: return std::nullopt;
-  }
+  const auto index = static_cast<std::uint32_t>(host.value - 1);
+  return is_named_as_spared(index) ||
+         (is_absent(index) &&
+          !std::ranges::all_of(std::views::iota(0U, parts_.cluster.server_count), is_absent));
 }
 
-void SiteNemesis::set_given(const std::vector<SiteFault>& faults) {
-  has_given_ = true;
-  for (const SiteFault& fault : faults) given_.push_back({fault});
+bool FaultScheduler::is_named_as_spared(std::uint32_t server) const {
+  return std::ranges::count(parts_.cluster.mix.spared, server) > 0;
 }
 
-void SiteNemesis::add_aimed(const FaultPlan& plan, std::string_view aim,
-                            const std::vector<std::uint32_t>& spared) {
-  aimed_.push_back({plan, site_fault_kind_of(plan.kind, aim).value(), aim == kRequestAim, spared});
+bool FaultScheduler::delays_faults() const {
+  if (!last_fault_) return false;
+  return parts_.style.kind == RunStyle::Kind::Outage ||
+         (parts_.style.is_paced && parts_.service.is_recovering(*last_fault_, now()));
 }
 
-void SiteNemesis::draw_from(Stream& choices, const ChoiceList* list) {
-  choices_ = &choices;
-  if (list == nullptr) return;
-  for (const SiteFault& fault : site_faults_in(*list)) named_.push_back({fault});
+void FaultScheduler::on_fault(const Occurrence& fault) {
+  ++timed_count_;
+  last_fault_ = fault.began;
+  first_timed_ = std::min(first_timed_, fault.began);
+  const std::string kind(name_of(fault.kind));
+  const std::string hosts =
+      fault.host == kNoHost ? "the hosts" : parts_.cluster.hosts[fault.host.value - 1].name;
+  parts_.record.add(
+      StruckFault{StruckFault::Source::Timer, fault.began, kind, fmt::format("{} got {}", hosts, kind)});
 }
 
-void SiteNemesis::name_functions() {
-  is_listing_ = true;
-  table_.name_functions();
+bool FaultScheduler::is_middle_of_outage() const {
+  return parts_.style.kind == RunStyle::Kind::Outage && phase_ == Phase::Driving && last_fault_ &&
+         now() > *last_fault_ + kLoadWithinOutage &&
+         now() + kLoadWithinOutage < *last_fault_ + parts_.style.outage;
 }
 
-bool SiteNemesis::has_aim(bool is_at_requests) const {
-  return std::ranges::count(aimed_, is_at_requests, &Aimed::is_at_requests) > 0;
+void FaultScheduler::on_server_stop() {
+  // A stop before the drivers have begun tells nothing about who serves.
+  if (phase_ >= Phase::Driving) first_stop_ = std::min(first_stop_, now());
 }
 
-std::optional<SiteHit> SiteNemesis::visit(const Visit& visit, const SiteCall& call) {
-  SiteTable::Entry& entry = table_.visit(visit.owner, call);
-  std::optional<SiteHit> hit = given_hit(entry.site);
-  for (Aimed& aimed : aimed_)
-    if (!hit && strikes_call(aimed, entry.site, visit))
-      hit = {aimed.kind, choices_->millis("site.lasts", aimed.plan.lasts_ms, Quiet::Least)};
-  if (!hit) hit = named_hit(entry.site);
-  if (!hit) return std::nullopt;
-  count(*hit, entry, visit.now);
-  const std::string functions = functions_text(call);
-  hit->place =
-      single_line(fmt::format("{} {}{}{}", entry.site.is_end ? "at" : "before the",
-                              call_text(call, call.path), functions.empty() ? "" : ", in ", functions));
-  strikes_.add({visit.now, fmt::format("{} got {} {}", visit.host_name, hit->name, hit->place)});
-  return hit;
+std::size_t FaultScheduler::index_of_action(std::uint32_t host) const {
+  for (std::size_t i = 0; i < faults_.size() && has_actions_left(); ++i)
+    if (open_action(faults_[i]) != nullptr && faults_[i].target.hosts.front() == host) return i;
+  return faults_.size();
 }
 
-std::optional<SiteHit> SiteNemesis::visit(const Visit& visit, const RequestVisit& request) {
-  SiteTable::Entry& entry = table_.visit(visit.owner, request);
-  const FaultSite& site = entry.site;
-  if (is_listing_ && !site.is_spared && !request.is_reply) {
-    const auto [reply, visits] = table_.reply_site_of(visit.owner, request);
-    latest_kills_[visit.host_number] = {SiteFaultKind::KillProcess, reply, visits + 1};
-  }
-  std::optional<SiteHit> hit = given_hit(site);
-  for (Aimed& aimed : aimed_)
-    if (!hit && strikes_request(aimed, site, visit, request))
-      hit = choose_hit({aimed.kind, site.id, site.visits},
-                       choices_->millis("request.lasts", aimed.plan.lasts_ms, Quiet::Least));
-  if (!hit) hit = named_hit(site);
-  if (!hit) return std::nullopt;
-  // A lost reply is over at once.
-  if (hit->kind == SiteFaultKind::LoseReply) hit->lasts = {};
-  count(*hit, entry, visit.now);
-  const std::string text = request.exchange->summary(kRequestShownSize);
-  hit->place = request.is_reply ? fmt::format("when {} had answered `{}`", request.peer, text)
-                                : fmt::format("before it sent {} `{}`", request.peer, text);
-  strikes_.add({visit.now, fmt::format("{} got {} {}", visit.host_name, hit->name, hit->place),
-                request.exchange, request.recent});
-  return hit;
+const OperatorAction* FaultScheduler::next_action(std::uint32_t host) const {
+  const std::size_t index = index_of_action(host);
+  return index < faults_.size() ? open_action(faults_[index]) : nullptr;
 }
 
-void SiteNemesis::count(SiteHit& hit, SiteTable::Entry& entry, SimTime now) {
-  const SiteFault fault{hit.kind, entry.site.id, entry.site.visits};
-  ++entry.fault_count;
-  quiet_from_ = std::max(quiet_from_, now + hit.lasts);
-  hit.name = site_fault_text(fault);
-  for (Given& named : named_)
-    named.has_struck |= named.fault.site == fault.site && named.fault.visit == fault.visit;
+SimTime FaultScheduler::time_of_action(std::uint32_t host) const {
+  if (next_action(host) == nullptr || begin_ == kSimNever || was_setup_interrupted_) return kSimNever;
+  return begin_ + std::get<Moment>(faults_[index_of_action(host)].trigger).after;
 }
 
-void SiteNemesis::on_kill(std::uint32_t host_number) {
-  if (const auto latest = latest_kills_.extract(host_number))
-    kills_by_site_.push_back(site_fault_text(latest.mapped()));
-}
-
-void SiteNemesis::add_interruption(SimTime now, std::string_view what,
-                                   std::vector<std::shared_ptr<const Exchange>> recent) {
-  strikes_.add({.at = now,
-                .text = fmt::format("{} after `{}`", what, recent.back()->summary(kRequestShownSize)),
-                .request = recent.back(),
-                .recent = recent,
-                .is_at_site = false});
-}
-
-std::string SiteNemesis::kills_by_site() const { return fmt::format("{}", fmt::join(kills_by_site_, ",")); }
-
-std::optional<SiteHit> SiteNemesis::given_hit(const FaultSite& site) {
-  for (auto& [fault, has_struck] : given_) {
-    if (fault.site != site.id || fault.visit != site.visits || !applies_to(fault.kind, site)) continue;
-    has_struck = true;
-    SiteHit hit{fault.kind, usual_length(fault.kind)};
-    // The runs of a seed all draw the same number, but their losses should differ.
-    if (fault.kind == SiteFaultKind::CrashKeepSome)
-      hit.survival_seed =
-          mix(choices_->choose("site.survivors", 1U << 30U, 0) << 32U | site.id) + site.visits;
-    return hit;
-  }
+std::optional<std::uint32_t> FaultScheduler::host_in_turn() const {
+  for (const Fault& fault : faults_)
+    if (const OperatorAction* const action = open_action(fault);
+        action != nullptr && action->takes_turns() && !was_setup_interrupted_)
+      return fault.target.hosts.front();
   return std::nullopt;
 }
 
-std::optional<SiteHit> SiteNemesis::named_hit(const FaultSite& site) {
-  for (const auto& [fault, has_struck] : named_) {
-    if (fault.site != site.id || fault.visit != site.visits) continue;
-    // The fault may have named its host.
-    FaultSite unspared = site;
-    unspared.is_spared = false;
-    if (applies_to(fault.kind, unspared)) return choose_hit(fault, {});
-  }
-  return std::nullopt;
+void FaultScheduler::begin_action(std::uint32_t host) {
+  Fault& fault = faults_.at(index_of_action(host));
+  if (std::exchange(fault.progress, Fault::Progress::Begun) == Fault::Progress::Begun) return;
+  const OperatorAction& action = *open_action(fault);
+  const HostSetup& setup = parts_.cluster.hosts[host];
+  parts_.members.set(action.removes, action.is_live ? Membership::Leaving : Membership::Removed);
+  if (!action.removes.empty()) parts_.members.count_change();
+  if (!setup.is_tool || !action.removes.empty()) on_server_stop();
+  // The action of the host `tool` is the command under test.
+  if (!setup.is_tool)
+    parts_.record.add(
+        StruckFault{StruckFault::Source::Action, now(), "by an action",
+                    fmt::format("{} got the action `{}`", setup.name,
+                                action.command.empty() ? "restart" : excerpt(action.command, 100))});
 }
 
-/// The fault itself is a choice, so a list names it by its site, and needs none of those that have led to it.
-std::optional<SiteHit> SiteNemesis::choose_hit(const SiteFault& fault, Duration drawn) {
-  const auto drawn_ms = static_cast<std::uint64_t>(drawn.ns / milliseconds(1).ns);
-  const std::uint64_t ms =
-      choices_->choose_at(intern(site_fault_label(fault)).data(), fault.visit, kSiteFaultMsMax + 1,
-                          std::clamp<std::uint64_t>(drawn_ms, 1, kSiteFaultMsMax));
-  if (ms == 0) return std::nullopt;
-  return SiteHit{fault.kind, milliseconds(static_cast<std::int64_t>(ms))};
+void FaultScheduler::complete_action(std::uint32_t host) {
+  Fault& fault = faults_.at(index_of_action(host));
+  PAWL_CHECK(fault.progress == Fault::Progress::Begun);
+  const OperatorAction& action = *open_action(fault);
+  fault.progress = Fault::Progress::Over;
+  --actions_left_;
+  if (action.takes_turns()) actions_end_ = now();
+  if (action.is_live) parts_.members.set(action.removes, Membership::Gone);
+  parts_.members.set(action.adds, Membership::Member);
+  if (!action.adds.empty()) parts_.members.count_change();
 }
 
-bool SiteNemesis::strikes_call(Aimed& aimed, const FaultSite& site, const Visit& visit) {
-  const std::vector<std::uint32_t>& hosts = aimed.plan.hosts;
-  if (aimed.is_at_requests || visit.is_spared || !applies_to(aimed.kind, site) ||
-      (hosts.empty() ? std::ranges::count(aimed.spared, visit.host_number - 1) > 0
-                     : std::ranges::count(hosts, visit.host_number) == 0))
-    return false;
-  if (site.visits == 1 &&
-      choices_->chance(intern("site.first_visit." + site_id_text(site.id)).data(), kFirstVisitPpm))
-    return true;
-  return is_target(aimed, site.id, 1, visit);
+std::size_t FaultScheduler::stop_count(std::uint32_t host) const {
+  return static_cast<std::size_t>(std::ranges::count_if(faults_, [&](const Fault& fault) {
+    const auto* const action = std::get_if<const OperatorAction*>(&fault.kind);
+    return action != nullptr && fault.progress == Fault::Progress::Over && !(*action)->is_live &&
+           fault.target.hosts.front() == host;
+  }));
 }
 
-bool SiteNemesis::strikes_request(Aimed& aimed, FaultSite site, const Visit& visit,
-                                  const RequestVisit& request) {
-  const std::vector<std::uint32_t>& hosts = aimed.plan.hosts;
-  site.is_spared = site.is_spared && hosts.empty();
-  // Partitions test what the members of a cluster send each other.
-  if (!aimed.is_at_requests || visit.is_spared || !applies_to(aimed.kind, site) ||
-      (hosts.empty() ? request.peer_block == visit.owner.host
-                     : std::ranges::count(hosts, visit.host_number) == 0))
-    return false;
-  const bool interrupts = aimed.kind == SiteFaultKind::KillProcess || aimed.kind == SiteFaultKind::LoseReply;
-  const bool is_write = request.exchange->kind.role == RequestKind::Role::Write;
-  // The statements of a migration come once. A short one is mostly interrupted, and a long one a few times. A
-  // driver may count on its warm-up.
-  if (site.visits == 1 && interrupts && is_write && !site.is_spared &&
-      choices_->chance("request.first_visit", 1'000'000 / (3 + aimed.new_site_counts[visit.host_number]++)))
-    return true;
-  return is_target(aimed, site.id, interrupts && is_write ? kWeightOfWrites : 1, visit);
-}
-
-/// Sites of equal weight are equally likely to be struck, however often they are passed.
-bool SiteNemesis::is_target(Aimed& aimed, std::uint32_t site, std::size_t weight, const Visit& visit) {
-  if (visit.now < visit.faults_begin) return false;
-  const auto draw_wait = [&] {
-    return choices_->millis(aimed.is_at_requests ? "request.every" : "site.every", aimed.plan.every_ms,
-                            Quiet::Most);
+void FaultScheduler::add_counts(std::vector<Count>& counts) const {
+  const Cluster& cluster = parts_.cluster;
+  const auto add_aimless = [&](std::string_view kind, std::string_view subject, std::string_view reason) {
+    counts.push_back({Counted::AimlessFaults, std::string(kind), 1,
+                      fmt::format("{} cannot strike, because {}", subject, reason)});
   };
-  if (aimed.draws_at == kSimNever) aimed.draws_at = visit.faults_begin + draw_wait();
-  if (std::ranges::count(aimed.candidates, site) == 0)
-    aimed.candidates.insert(aimed.candidates.end(), weight, site);
-  if (visit.now >= aimed.draws_at) {
-    aimed.target = aimed.candidates[choices_->choose(aimed.is_at_requests ? "request.target" : "site.target",
-                                                     aimed.candidates.size(), 0)];
-    aimed.candidates.clear();
-    aimed.draws_at = visit.now + draw_wait();
+  for (const Fault& fault : faults_) {
+    const auto* const kind = std::get_if<FaultKind>(&fault.kind);
+    if (kind == nullptr) continue;
+    const std::string_view name = name_of(*kind);
+    counts.push_back({Counted::Faults, std::string(name), 0});
+    const bool needs_leader = *kind == FaultKind::IsolateLeader || *kind == FaultKind::KillLeader;
+    if (cluster.server_count == 1 && (*kind == FaultKind::IsolateLeader || *kind == FaultKind::OneWay))
+      add_aimless(name, name, "it needs two servers");
+    else if (cluster.nodes && needs_leader && !parts_.leaders.has_seen_leader())
+      add_aimless(name, name, "no node prints a hint that it leads");
   }
-  if (aimed.target != site || visit.are_faults_delayed) return false;
-  aimed.target.reset();
-  return true;
-}
-
-std::optional<SiteFault> SiteNemesis::pending() const {
-  for (const std::vector<Given>* const faults : {&given_, &named_})
-    if (const auto found = std::ranges::find(*faults, false, &Given::has_struck); found != faults->end())
-      return found->fault;
-  return std::nullopt;
+  const auto is_of_disk = [](const SiteTable::Entry& entry) {
+    return entry.site.kind == FaultSite::Kind::Disk;
+  };
+  if (watches_disks() && !has_given_ && std::ranges::none_of(sites_.entries(), is_of_disk))
+    add_aimless(kSiteFaultName, "faults at sites", "no program changes its disk");
 }
 
 }  // namespace pawl::sim::external

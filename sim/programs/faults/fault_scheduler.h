@@ -1,30 +1,38 @@
 #pragma once
-// Decides at which visits of a run's sites a fault strikes: those that at_site or a list of choices names,
-// and those that the faults with `aim_at: "site"` or `aim_at: "request"` draw.
+// Holds all faults of a run, decides whether and whom each strikes when its trigger fires, and records those
+// that do. The world's timers ask it as their FaultGuide, and the hosts ask it at each site and for their
+// actions. Hosts are given by their indexes, except to the world.
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "sim/programs/faults/fault.h"
 #include "sim/programs/faults/site_table.h"
-#include "sim/programs/verdict/causes.h"
-#include "sim/run/site_faults.h"
-#include "sim/scenario/plan.h"
+#include "sim/programs/plan/phase.h"
+#include "sim/programs/plan/run_style.h"
+#include "sim/programs/service/leader_watch.h"
+#include "sim/programs/service/members.h"
+#include "sim/programs/service/service_watch.h"
+#include "sim/programs/verdict/run_record.h"
+#include "sim/world/fault_guide.h"
 
 namespace pawl::sim::external {
 
-inline constexpr std::string_view kSiteAim = "site";
-inline constexpr std::string_view kRequestAim = "request";
+/// Returns nothing if a fault of this kind cannot strike at such sites.
+std::optional<SiteFaultKind> site_fault_kind_of(FaultKind kind, bool is_at_requests);
 
-/// Nothing if a fault of this kind cannot have this aim, which is one of those two.
-std::optional<SiteFaultKind> site_fault_kind_of(FaultKind kind, std::string_view aim);
+/// The summary counts all faults at sites under this name.
+inline constexpr const char* kSiteFaultName = "at a site";
 
+/// A fault that strikes at a site, for the host to carry out.
 struct SiteHit {
   SiteFaultKind kind = SiteFaultKind::KillProcess;
   Duration lasts;
-  /// Decides what survives CrashKeepSome. Nothing: the disk's own choices do.
+  /// Decides what survives CrashKeepSome. Without it, the disk's own choices do.
   std::optional<std::uint64_t> survival_seed{};
   /// Such as "kill-process@1a2b3c4d.2".
   std::string name{};
@@ -32,94 +40,128 @@ struct SiteHit {
   std::string place{};
 };
 
-class SiteNemesis {
+class FaultScheduler final : public FaultGuide {
  public:
-  // Before the run.
-  void set_given(const std::vector<SiteFault>& faults);
-  /// Its kind must have a site_fault_kind_of(). Unless it names its hosts, it spares those with these
-  /// indexes.
-  void add_aimed(const FaultPlan& plan, std::string_view aim, const std::vector<std::uint32_t>& spared);
-  /// `list` may be null.
-  void draw_from(Stream& choices, const ChoiceList* list);
-  /// The sites are to be listed.
-  void name_functions();
-
-  bool watches_disks() const { return has_given_ || has_aim(false); }
-  bool watches_requests() const { return has_given_ || is_listing_ || !named_.empty() || has_aim(true); }
-  /// It has at_site, even if that says "none".
-  bool has_given() const { return has_given_; }
-  bool has_given_faults() const { return !given_.empty(); }
-
-  struct Visit {
-    SiteOwner owner;
-    /// As in FaultPlan::hosts.
-    std::uint32_t host_number = 0;
-    const std::string& host_name;
-    SimTime now;
-    /// kSimNever until it is known.
-    SimTime faults_begin;
-    /// No aimed fault may strike.
-    bool is_spared = false;
-    /// Only a first visit may be struck, because it may be the only one.
-    bool are_faults_delayed = false;
+  /// All must outlive the scheduler.
+  struct Parts {
+    const Cluster& cluster;
+    const RunStyle& style;
+    RunRecord& record;
+    Members& members;
+    const ServiceWatch& service;
+    const LeaderWatch& leaders;
+    Stream& choices;
   };
-  std::optional<SiteHit> visit(const Visit& visit, const SiteCall& call);
-  std::optional<SiteHit> visit(const Visit& visit, const RequestVisit& request);
-  /// A fault that strikes by time has ended the programs of this host.
-  void on_kill(std::uint32_t host_number);
-  /// A host was killed or stopped, as `what` says. `recent` has its last requests, at least one.
-  void add_interruption(SimTime now, std::string_view what,
-                        std::vector<std::shared_ptr<const Exchange>> recent);
+  FaultScheduler(const Parts& parts, std::span<const PlannedAction> actions);
 
-  /// When the last fault so far is over.
-  SimTime quiet_from() const { return quiet_from_; }
-  /// The first of the given or named faults that has not struck.
+  // These come before the run. If two faults would strike the same visit, the one that was added first does.
+  void add(Fault fault) { faults_.push_back(std::move(fault)); }
+  /// Adds the faults of at_site. The run then watches all sites, even if the list is empty.
+  void add_given(std::span<const SiteFault> faults);
+  /// The sites are to be listed.
+  void list_sites();
+  /// Returns the faults for the world's timers.
+  std::vector<FaultPlan> timed_plans();
+
+  // The phases tell these.
+  void enter(Phase phase);
+  void begin_at(SimTime time) { begin_ = time; }
+
+  // The world asks these.
+  /// If several clusters have a leader, the faults take them in turn.
+  HostId leader() const override;
+  /// Returns each server in turn, unless the servers print hints.
+  HostId stand_in(Stream& choices) override;
+  bool spares(HostId host) const override;
+  bool delays_faults() const override;
+  bool needs_both_directions_cut() const override { return !parts_.cluster.nodes; }
+  void on_fault(const Occurrence& fault) override;
+
+  // The hosts ask these at their sites. `is_of_action` says that the command of an action is running.
+  bool watches_disks() const { return has_given_ || has_drawn_sites(false); }
+  bool watches_requests() const;
+  std::optional<SiteHit> visit(std::uint32_t host, bool is_of_action, const SiteCall& call);
+  std::optional<SiteHit> visit(std::uint32_t host, bool is_of_action, const RequestVisit& request);
+  /// A timer has ended the programs of this host.
+  void on_kill(std::uint32_t host);
+
+  // The hosts ask these for their actions.
+  /// Returns null if the host has no action left.
+  const OperatorAction* next_action(std::uint32_t host) const;
+  /// When that action is due. It is kSimNever if that is not known yet, or if the action will never run.
+  SimTime time_of_action(std::uint32_t host) const;
+  /// The host of the first action that takes turns and is not complete.
+  std::optional<std::uint32_t> host_in_turn() const;
+  /// Only the first call for an action counts.
+  void begin_action(std::uint32_t host);
+  void complete_action(std::uint32_t host);
+  /// How many actions have stopped the server of this host.
+  std::size_t stop_count(std::uint32_t host) const;
+  bool has_actions_left() const { return actions_left_ > 0; }
+
+  /// The end of the warm-up. It is kSimNever before the drivers start.
+  SimTime begin() const { return begin_; }
+  /// When a timer first struck, and when any fault first interrupted a server that had drivers.
+  SimTime first_timed() const { return first_timed_; }
+  SimTime first_interruption() const { return std::min(first_timed_, first_stop_); }
+  std::optional<SimTime> last_fault() const { return last_fault_; }
+  /// When the last fault at a site so far is over, and when the last action that takes turns ended.
+  SimTime sites_end() const { return sites_end_; }
+  SimTime actions_end() const { return actions_end_; }
+  /// Whether this is the middle of a long outage, in which clients need only show that they are still there.
+  bool is_middle_of_outage() const;
+  /// A fault at a site has struck while `setup` ran. Nothing but the servers runs any more.
+  bool was_setup_interrupted() const { return was_setup_interrupted_; }
+  /// One has struck a server since then, which excuses a command that talks to it.
+  bool was_service_interrupted() const { return was_service_interrupted_; }
+  /// The run has at_site, even if that says "none".
+  bool has_given() const { return has_given_; }
+  bool has_given_faults() const { return has_given_faults_; }
+  /// The first fault at a given visit that has not struck.
   std::optional<SiteFault> pending() const;
-  const StrikeLog& strikes() const { return strikes_; }
-  const SiteTable& table() const { return table_; }
+  const SiteTable& sites() const { return sites_; }
   /// As RunResult::kills_by_site.
   std::string kills_by_site() const;
+  /// Adds the faults that were planned, and those that had nothing to strike.
+  void add_counts(std::vector<Count>& counts) const;
 
  private:
-  struct Given {
-    SiteFault fault;
-    bool has_struck = false;
-  };
-  struct Aimed {
-    FaultPlan plan;
-    SiteFaultKind kind;
-    bool is_at_requests = false;
-    std::vector<std::uint32_t> spared;
-    /// When it next draws a site.
-    SimTime draws_at = kSimNever;
-    /// The sites that were passed since it last did, in the order of their first visits, and each as often as
-    /// its weight says.
-    std::vector<std::uint32_t> candidates{};
-    std::optional<std::uint32_t> target{};
-    /// By host, how many sites of requests it has seen for the first time.
-    std::map<std::uint32_t, std::uint64_t> new_site_counts{};
-  };
-
-  bool has_aim(bool is_at_requests) const;
-  std::optional<SiteHit> given_hit(const FaultSite& site);
-  std::optional<SiteHit> named_hit(const FaultSite& site);
+  bool has_drawn_sites(bool is_at_requests) const;
+  bool is_named_as_spared(std::uint32_t server) const;
+  SiteOwner owner_of(std::uint32_t host, bool is_of_action) const;
+  /// `request` is null at a site of the disk.
+  std::optional<SiteHit> find_hit(std::uint32_t host, const FaultSite& site, const RequestVisit* request);
+  std::optional<SiteHit> hit_at_visit(Fault& fault, FaultSite site);
+  bool may_strike(const Fault& fault, std::uint32_t host, FaultSite site, const RequestVisit* request) const;
+  bool is_drawn(Fault& fault, std::uint32_t host, const FaultSite& site, const RequestVisit* request);
   std::optional<SiteHit> choose_hit(const SiteFault& fault, Duration drawn);
-  bool strikes_call(Aimed& aimed, const FaultSite& site, const Visit& visit);
-  bool strikes_request(Aimed& aimed, FaultSite site, const Visit& visit, const RequestVisit& request);
-  bool is_target(Aimed& aimed, std::uint32_t site, std::size_t weight, const Visit& visit);
-  void count(SiteHit& hit, SiteTable::Entry& entry, SimTime now);
+  void record_hit(std::uint32_t host, SiteHit& hit, SiteTable::Entry& entry, StruckFault struck);
+  void on_server_stop();
+  /// Returns the size of the list if the host has no action left.
+  std::size_t index_of_action(std::uint32_t host) const;
+  SimTime now() const { return parts_.record.now(); }
 
+  Parts parts_;
+  /// The actions are in the order of their times.
+  std::vector<Fault> faults_;
+  /// The number of actions in `faults_` that are not over.
+  std::size_t actions_left_ = 0;
+  Phase phase_ = Phase::Starting;
+  SimTime begin_ = kSimNever;
+  SimTime first_timed_ = kSimNever;
+  SimTime first_stop_ = kSimNever;
+  std::optional<SimTime> last_fault_;
+  SimTime sites_end_;
+  SimTime actions_end_;
+  std::uint64_t timed_count_ = 0;
+  std::optional<std::uint64_t> stand_in_turn_;
+  SiteTable sites_;
   bool has_given_ = false;
+  bool has_given_faults_ = false;
   bool is_listing_ = false;
-  SiteTable table_;
-  std::vector<Given> given_;
-  /// By the list of choices.
-  std::vector<Given> named_;
-  std::vector<Aimed> aimed_;
-  Stream* choices_ = nullptr;
-  SimTime quiet_from_;
-  StrikeLog strikes_;
-  /// By host: a kill at the reply to its latest request.
+  bool was_setup_interrupted_ = false;
+  bool was_service_interrupted_ = false;
+  /// By host, a kill at the reply to its latest request.
   std::map<std::uint32_t, SiteFault> latest_kills_;
   std::vector<std::string> kills_by_site_;
 };

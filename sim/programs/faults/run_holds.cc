@@ -5,28 +5,22 @@
 
 #include <algorithm>
 #include <array>
-#include <tuple>
 
 #include "sim/base/strings.h"
 #include "sim/choice/hold_choices.h"
 #include "sim/isolation/second_attempt.h"
 #include "sim/linux/base/text.h"
-#include "sim/oracle/campaign_counts.h"
 #include "sim/programs/host/thread_choices.h"
-#include "sim/search/failure.h"
+#include "sim/programs/verdict/causes.h"
 
 namespace pawl::sim::external {
 namespace {
 
-constexpr std::string_view kHoldFaultName = "hold";
 constexpr std::string_view kBusyLoopLabel = "busy_loop.";
 /// CPython's GIL changes hands after 5 ms, and Go's scheduler acts after 10.
 constexpr std::array<std::int64_t, 4> kMeanHoldMs{1, 4, 16, 64};
 /// A list may ask for any length up to this.
 constexpr std::uint64_t kHoldMicrosecondsMax = 1'000'000;
-/// A verdict names a few holds, unless there are so many that they probably do not matter.
-constexpr std::size_t kHoldsNamedMax = 3;
-constexpr std::size_t kHoldsExplainedMax = 8;
 
 /// The entries of one stream of a list whose labels are the prefix and a place.
 struct ListedPlace {
@@ -96,6 +90,17 @@ std::string meanwhile_text(const Hold& hold, std::span<const Story::Call> calls,
   if (served.size() > 2) served = {fmt::format("{} calls", served.size())};
   return fmt::format(", while {} {}", threads_text(hold.senders),
                      served.empty() ? "sent messages" : fmt::format("served {}", fmt::join(served, " and ")));
+}
+
+std::string cause_text(const Hold& hold, const std::string& host, std::span<const Story::Call> calls,
+                       bool is_only_server) {
+  std::string text =
+      fmt::format("on {}, thread {} was held for {} in {}{}", host, hold.thread, length_text(hold.length),
+                  hold.where(true), meanwhile_text(hold, calls, is_only_server));
+  if (const auto& access = hold.other_access)
+    text += fmt::format("; thread {} {} the memory that it was about to use, in {}", access->thread,
+                        access->is_write ? "wrote" : "read", access->where(true));
+  return single_line(text);
 }
 
 }  // namespace
@@ -168,67 +173,35 @@ RunHolds::Script RunHolds::script() const {
   return script;
 }
 
-void RunHolds::explain(const Cluster& cluster, std::span<const Story::Call> calls,
-                       Violation& violation) const {
+void RunHolds::record(const Cluster& cluster, std::span<const Story::Call> calls,
+                      const std::optional<Violation>& violation, RunRecord& record) const {
   std::vector<std::pair<const Hold*, std::size_t>> earlier;
   for (std::size_t host = 0; host < hosts_.size(); ++host)
     for (const Hold& hold : hosts_[host] ? std::span(hosts_[host]->holds()) : std::span<const Hold>())
-      if (hold.at <= violation.at.ns) earlier.emplace_back(&hold, host);
-  if (earlier.empty()) return;
-  violation.about = failure_of(violation).about;
-  if (earlier.size() > kHoldsExplainedMax) {
-    violation.detail += fmt::format(
-        ". Threads were held {} times before that; `minimize` shows whether it is a race", earlier.size());
-    return;
-  }
-  // The likeliest cause comes last, and is left out last.
-  std::ranges::sort(earlier, {}, [](const auto& each) {
-    const Hold& hold = *each.first;
-    return std::tuple(hold.other_access.has_value(), !hold.senders.empty(), !hold.others.empty(), hold.at,
-                      each.second, hold.turn);
-  });
-  const std::size_t omitted = earlier.size() - std::min(earlier.size(), kHoldsNamedMax);
-  if (omitted > 0) violation.detail += fmt::format(". The trace has all {} holds", earlier.size());
-  for (const auto& [hold, host] : std::span(earlier).subspan(omitted)) {
-    const std::int64_t ms = hold->at / milliseconds(1).ns;
-    std::string text =
-        fmt::format(". At {}.{:03} s on {}, thread {} was held for {} in {}{}", ms / 1'000, ms % 1'000,
-                    cluster.hosts[host].name, hold->thread, length_text(hold->length), hold->where(true),
-                    meanwhile_text(*hold, calls, cluster.server_count == 1));
-    if (const auto& access = hold->other_access)
-      text += fmt::format("; thread {} {} the memory that it was about to use, in {}", access->thread,
-                          access->is_write ? "wrote" : "read", access->where(true));
-    violation.detail += single_line(text);
+      if (!violation || hold.at <= violation->at.ns) earlier.emplace_back(&hold, host);
+  for (const auto& [hold, host] : earlier) {
+    // Finding the place in the source takes time.
+    const bool needs_text = violation && earlier.size() <= kHoldsExplainedMax;
+    record.add(StruckFault{
+        StruckFault::Source::Hold, SimTime{hold->at}, kHoldFaultName,
+        needs_text ? cause_text(*hold, cluster.hosts[host].name, calls, cluster.server_count == 1) : "",
+        (hold->other_access ? 4 : 0) + (hold->senders.empty() ? 0 : 2) + (hold->others.empty() ? 0 : 1)});
   }
 }
 
-void RunHolds::add_counts(std::vector<Floor>& floors) const {
-  for (std::size_t host = 0; host < hosts_.size(); ++host) {
-    if (!hosts_[host]) continue;
-    if (const std::size_t count = hosts_[host]->holds().size(); count > 0)
-      floors.push_back(campaign_count(Counted::Faults, kHoldFaultName, count));
-    else if (settings_[host].mode == HoldSettings::Mode::Drawn && !settings_[host].patterns.empty())
-      floors.push_back(campaign_count(
-          Counted::AimlessFaults,
-          fmt::format(
-              "{}: holds cannot strike, because no function that matches {} runs beside another thread",
-              kHoldFaultName, fmt::join(settings_[host].patterns, " or ")),
-          1));
-  }
+void RunHolds::add_counts(std::vector<Count>& counts) const {
+  for (std::size_t host = 0; host < hosts_.size(); ++host)
+    if (hosts_[host] && hosts_[host]->holds().empty() && settings_[host].mode == HoldSettings::Mode::Drawn &&
+        !settings_[host].patterns.empty())
+      counts.push_back(
+          {Counted::AimlessFaults, kHoldFaultName, 1,
+           fmt::format("holds cannot strike, because no function that matches {} runs beside another thread",
+                       fmt::join(settings_[host].patterns, " or "))});
 }
 
-void tell_hold(Trace& trace, HostId host, const Hold& hold) {
-  if (!trace.is_told()) return;
-  // The nemesis counts its faults from 0, and a hold is told whole.
-  constexpr std::uint64_t kFaultNumber = UINT64_MAX;
-  const std::string text = single_line(
+std::string hold_text(const Hold& hold) {
+  return single_line(
       fmt::format("thread {} for {} in {}", hold.thread, length_text(hold.length), hold.where(false)));
-  trace.line(SimTime{hold.at}, host, fmt::format("HOLD {} at {}", text, code_place_text(hold.name.place)));
-  Story* const story = trace.story();
-  if (story == nullptr) return;
-  story->fault_began(SimTime{hold.at}, kFaultNumber, number_of(host), kHoldFaultName);
-  story->fault_explained(kFaultNumber, text, {});
-  story->fault_ended(SimTime{hold.at + hold.length}, kFaultNumber);
 }
 
 }  // namespace pawl::sim::external

@@ -3,15 +3,19 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "sim/linux/host_holds.h"
 #include "sim/programs/plan/cluster.h"
+#include "sim/programs/verdict/run_record.h"
 #include "sim/run/run.h"
 
 namespace pawl::sim::external {
+
+inline constexpr const char* kHoldFaultName = "hold";
 
 class RunHolds {
  public:
@@ -31,7 +35,7 @@ class RunHolds {
 
   /// `knobs` is the stream of the run's plan.
   void draw(const Source& source, Stream& knobs);
-  /// For HostOptions.
+  /// As in ProcessHost.
   const std::vector<CodePlace>& busy_loops() const { return busy_loops_; }
   /// Null if that host has none. `choices` is its stream, which is the same for all of its lives.
   HostHolds* of_host(std::uint32_t index, Stream& choices);
@@ -40,9 +44,12 @@ class RunHolds {
   Duration held_time() const;
   bool has_changed_code() const;
   Script script() const;
-  /// Adds the holds before it to the violation.
-  void explain(const Cluster& cluster, std::span<const Story::Call> calls, Violation& violation) const;
-  void add_counts(std::vector<Floor>& floors) const;
+  /// After the run, adds its holds to the record. They get their texts only if they may explain the
+  /// violation.
+  void record(const Cluster& cluster, std::span<const Story::Call> calls,
+              const std::optional<Violation>& violation, RunRecord& record) const;
+  /// Adds the reason if holds had nothing to strike.
+  void add_counts(std::vector<Count>& counts) const;
 
  private:
   /// One for each server. `decide` is still unset.
@@ -51,7 +58,7 @@ class RunHolds {
   std::vector<CodePlace> busy_loops_;
 };
 
-/// Draws a hold as a fault on the timeline, and writes its line of the trace.
-void tell_hold(Trace& trace, HostId host, const Hold& hold);
+/// Returns a text such as "thread 3 for 4 ms in flush".
+std::string hold_text(const Hold& hold);
 
 }  // namespace pawl::sim::external

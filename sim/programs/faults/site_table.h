@@ -15,6 +15,9 @@
 
 namespace pawl::sim::external {
 
+/// The text of a fault shows so many bytes of a request.
+inline constexpr std::size_t kRequestShownSize = 160;
+
 /// The command that makes a call.
 struct SiteOwner {
   /// The first host of its block, so that replicas share their sites.

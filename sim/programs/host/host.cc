@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "sim/base/strings.h"
+#include "sim/evidence/named_values.h"
 #include "sim/linux/base/pattern.h"
 #include "sim/linux/base/text.h"
 #include "sim/oracle/builtin.h"
-#include "sim/oracle/property_counts.h"
 #include "sim/programs/host/antithesis.h"
 #include "sim/programs/host/detector_reports.h"
 #include "sim/programs/host/hint.h"
@@ -43,8 +43,6 @@ std::string crash_text(const FatalSignal& signal) {
                                                   single_line(signal.program), signal.name);
 }
 
-std::string property_of_line(const std::string& text) { return fmt::format("no log contains {:?}", text); }
-
 }  // namespace
 
 std::string core_prefix(const HostOptions& options, const std::string& host) {
@@ -56,17 +54,14 @@ Host::Host(const Parts& parts, std::uint32_t index, std::uint64_t life, const Di
       failing_lines_(parts.cluster.failing_lines),
       options_(parts.options),
       record_(parts.record),
-      findings_(parts.findings),
+      run_(parts.run),
       machine_(parts.cluster, index, life, image,
                {(*parts.options.spare_directories)[setup_.name], record_.container_root}, parts.choices,
                parts.options.segment_size),
       wall_offset_{parts.cluster.wall_offset.ns + kWallSkew.ns * index},
       has_corrupt_files_(!image.corrupt_sectors.empty()) {
   step_.notes = image.describe_corruption();
-  for (const std::string& text : failing_lines_)
-    record_.properties[property_of_line(text)].holds_unless_broken = true;
   if (options_.lists_calls) machine_.list_calls();
-  machine_.choices().set_busy_loops(options_.busy_loops);
 }
 
 UnsyncedChanges Host::unsynced() {
@@ -79,9 +74,13 @@ void Host::begin_step(Now now) {
   now_ = now.monotonic.ns + kHostUptime.ns;
   wake_at_ = kNoDeadline;
   shown_lines_ = 0;
-  machine_.set_time(now_, now.wall.ns + wall_offset_.ns, findings_.now());
-  const std::int64_t lead = now.wall.ns - findings_.now().ns;
+  machine_.set_time(now_, now.wall.ns + wall_offset_.ns, run_.now());
+  const std::int64_t lead = now.wall.ns - run_.now().ns;
   if (std::exchange(wall_lead_, lead) != lead) machine_.note_clock_set();
+}
+
+void Host::wake_at(SimTime time) {
+  if (time != kSimNever) wake_by(now_ + (time - run_.now()).ns);
 }
 
 std::vector<Segment> Host::take_segments() {
@@ -222,6 +221,7 @@ std::optional<RunningCommand::Output> Host::run(Slot slot) {
   const ProcessOutput& process = output->process;
   step_.is_idle = false;
   has_allowed_crash_ = false;
+  own_limit_ = output->own_limit;
   // A node sees the real /proc, so its calls may vary while its messages do not.
   if (setup_.node)
     hash_.add(std::string_view(process.standard_output));
@@ -235,7 +235,7 @@ std::optional<RunningCommand::Output> Host::run(Slot slot) {
     if (record_.gaps.add(gap)) note(gap_note(gap));
   if (!process.gaps.empty()) machine_.choices().set_gaps(record_.gaps.text());
   if (process.is_endless)
-    fail(kCrashRule.name, "writes endless output", ": it never waits for input or for time to pass");
+    fail_by_quote("writes endless output", "it never waits for input or for time to pass");
   read_log(slot, output->log);
   for (const std::string& line : output->assertions) read_assertion(line);
   record_.unfinished_assertions += output->unfinished_assertions;
@@ -278,18 +278,17 @@ void Host::judge_line(std::span<const std::string> lines, bool is_of_check) {
   // Sanitizers colour their reports, and an excerpt has no terminal controls.
   const std::string line = excerpt(lines.front(), kLogLineShown);
   const auto quote = [&] {
-    return ": " +
-           excerpt(fmt::format("{}", fmt::join(lines.first(std::min(kReportLinesQuoted, lines.size())), " ")),
+    return excerpt(fmt::format("{}", fmt::join(lines.first(std::min(kReportLinesQuoted, lines.size())), " ")),
                    400);
   };
   if (const std::string_view detector = detector_of(line); !detector.empty())
-    fail(kCrashRule.name, fmt::format("has a report of {}", detector), quote());
+    fail_by_quote(fmt::format("has a report of {}", detector), quote());
   if (is_of_check) return;
   for (const std::string& text : failing_lines_)
     if (line.contains(text) || lines.front().contains(text))
-      fail_property(property_of_line(text), kAssertionRule.name,
-                    fmt::format("printed {:?}, which fail_on_log names", text),
-                    quote() + record_.gaps.text());
+      run_.fail(
+          obligation_of_line(text),
+          quoting(kAssertionRule.name, fmt::format("printed {:?}, which fail_on_log names", text), quote()));
   // A client may die of any error, and a test suite may provoke such reports.
   const std::string_view fault = setup_.role == HostSetup::Role::Server ? runtime_fault_of(line) : "";
   if (fault.empty() || runtime_report_) return;
@@ -300,13 +299,13 @@ void Host::judge_line(std::span<const std::string> lines, bool is_of_check) {
 
 void Host::judge_runtime_report() {
   if (const auto report = std::exchange(runtime_report_, std::nullopt))
-    fail(kCrashRule.name, report->what, report->quote);
+    fail_by_quote(report->what, report->quote);
 }
 
 bool Host::read_hint(const std::string& line) {
   const auto hint = parse_hint(line);
   if (!hint) {
-    fail(kCrashRule.name, "wrote a hint that " + hint.error(), ": " + excerpt(line, 200));
+    fail_by_quote("wrote a hint that " + hint.error(), excerpt(line, 200));
     return false;
   }
   if (setup_.role == HostSetup::Role::Server) {
@@ -315,14 +314,17 @@ bool Host::read_hint(const std::string& line) {
     if (hint->is_leader == true && hint->term) step_.terms_led.push_back(*hint->term);
   }
   if (hint->state) state_ = excerpt(*hint->state, kLogLineShown);
-  const std::string property = excerpt(hint->property.value_or("no program reports a violation"), 300);
-  if (hint->property) record_.properties[property].add({.is_named = true, .holds_unless_broken = true});
-  if (hint->violation)
-    break_property(property, kAssertionRule.name,
-                   fmt::format("{} reports{}: {}", setup_.name,
-                               hint->property ? fmt::format(" that {:?} is broken", property) : "",
-                               excerpt(*hint->violation, 500)),
-                   hint->property ? property : "");
+  const Obligation property{hint->property ? Obligation::Kind::Property : Obligation::Kind::Rule,
+                            excerpt(hint->property.value_or("no program reports a violation"), 300)};
+  if (hint->property) run_.add({Observation::Type::Watched, property});
+  if (hint->violation) {
+    Violation violation =
+        quoting(kAssertionRule.name,
+                hint->property ? fmt::format("reports that {:?} is broken", property.name) : "reports",
+                excerpt(*hint->violation, 500));
+    violation.about = hint->property ? property.name : "";
+    run_.fail(property, std::move(violation));
+  }
   return !hint->violation && (hint->is_leader || hint->term || hint->state || hint->property);
 }
 
@@ -335,21 +337,18 @@ void Host::read_assertion(const std::string& line) {
   record_.has_completed_setup = record_.has_completed_setup || parsed->is_setup_complete;
   record_.has_asserted = record_.has_asserted || parsed->is_hit;
   if (!parsed->message) return;
-  const std::string& name = *parsed->message;
-  const bool may_fail = std::ranges::count(setup_.may_fail, name) > 0;
-  record_.properties[name].add({.is_named = true,
-                                .has_held = parsed->is_reached && !parsed->is_invariant,
-                                .holds_unless_broken = parsed->is_invariant,
-                                .is_broken = parsed->has_failed,
-                                .must_be_reached = parsed->must_be_reached,
-                                .is_reached = parsed->is_reached,
-                                .may_fail = may_fail && parsed->has_failed});
+  const Obligation property{Obligation::Kind::Property, *parsed->message};
+  if (parsed->must_be_reached) run_.add({Observation::Type::Required, property});
+  if (parsed->is_invariant || parsed->is_reached)
+    run_.add({parsed->is_invariant ? Observation::Type::Watched : Observation::Type::Met, property});
   if (!parsed->has_failed) return;
-  const std::string what = "failed the assertion \"" + name + '"';
-  if (may_fail)
-    note(what + ", as may_fail allows");
-  else
-    fail_property(name, kAssertionRule.name, what, parsed->details.empty() ? "" : ": " + parsed->details);
+  const std::string what = "failed the assertion \"" + property.name + '"';
+  const bool may_fail = std::ranges::count(setup_.may_fail, property.name) > 0;
+  if (may_fail) note(what + ", as may_fail allows");
+  run_.add({.type = Observation::Type::Broken,
+            .obligation = property,
+            .violation = quoting(kAssertionRule.name, what, parsed->details),
+            .is_allowed = may_fail});
 }
 
 void Host::judge_signals(std::span<const FatalSignal> signals) {
@@ -360,7 +359,8 @@ void Host::judge_signals(std::span<const FatalSignal> signals) {
       has_allowed_crash_ = true;
       runtime_report_.reset();
     } else if (!is_refusal) {
-      fail(kCrashRule.name, crash_text(signal), record_.last_words());
+      fail_at_end({Obligation::Kind::Server},
+                  violation_of_host(setup_, record_, kCrashRule.name, crash_text(signal)));
     }
   }
 }
@@ -388,31 +388,40 @@ void Host::judge_exit(const ProcessOutput& output) {
     return restart_at(now_ + restart_delay_.ns);
   }
   has_ended_ = true;
-  const char* const hint =
-      output.exit_code == 0 && output.has_left_processes
-          ? "; it seems to have gone into the background, but a server must stay in the foreground"
-          : "";
-  fail(kCrashRule.name, output.end, hint + record_.last_words());
+  Violation violation = violation_of_host(setup_, record_, kCrashRule.name, output.end);
+  if (output.exit_code == 0 && output.has_left_processes)
+    violation.advice = "it seems to have gone into the background, but a server must stay in the foreground";
+  fail_at_end({Obligation::Kind::Server}, std::move(violation));
 }
 
-void Host::break_property(const std::string& name, std::string_view oracle, std::string detail,
-                          std::string about) {
-  if (!findings_.is_clean()) return;
-  PropertyRecord& property = record_.properties[name];
-  property.is_broken = property.can_be_disabled = true;
-  if (findings_.is_enabled(property_oracle(name)))
-    findings_.violated(oracle, std::move(detail), std::move(about));
-  property.is_violation = !findings_.is_clean();
+void Host::fail_by_exit(Obligation obligation, const std::string& what) {
+  Violation violation = violation_of_host(setup_, record_, kExitStatusRule.name, what);
+  violation.values = values_named_in(fmt::format("{}", fmt::join(record_.recent_log, " | ")));
+  fail_at_end(std::move(obligation), std::move(violation));
 }
 
-void Host::fail_property(const std::string& name, std::string_view oracle, const std::string& what,
-                         const std::string& evidence) {
-  break_property(name, oracle, fmt::format("{} {}{}", setup_.name, what, evidence), what);
+void Host::fail_at_end(Obligation obligation, Violation violation) {
+  run_.add({.type = Observation::Type::Broken,
+            .obligation = std::move(obligation),
+            .violation = std::move(violation),
+            .own_limit = std::string(own_limit_)});
 }
 
-void Host::fail(std::string_view oracle, const std::string& what, const std::string& evidence) {
-  findings_.violated(oracle, fmt::format("{} {}{}{}", setup_.name, what, evidence, record_.gaps.text()),
-                     what);
+void Host::fail_by_quote(const std::string& what, const std::string& quote) {
+  run_.fail({Obligation::Kind::Server}, quoting(kCrashRule.name, what, quote));
+}
+
+Violation Host::quoting(std::string_view oracle, const std::string& what, const std::string& quote) const {
+  Violation violation{.oracle = std::string(oracle),
+                      .detail = fmt::format("{} {}{}{}", setup_.name, what, quote.empty() ? "" : ": ", quote),
+                      .about = what};
+  // The gaps seldom bear on an assertion, and the numbers in the report of a crash are no values of the
+  // application.
+  if (oracle == kAssertionRule.name)
+    violation.values = values_named_in(quote);
+  else
+    violation.gaps = record_.gaps.text();
+  return violation;
 }
 
 }  // namespace pawl::sim::external

@@ -10,14 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "sim/oracle/findings.h"
 #include "sim/programs/host/host_machine.h"
 #include "sim/programs/host/host_record.h"
+#include "sim/programs/verdict/run_record.h"
 
 namespace pawl::sim::external {
-
-inline constexpr OracleRule kAssertionRule{"assertion",
-                                           "No program reports a violation or fails an assertion."};
 
 /// The programs' monotonic clock shows this much more than the host's, as on a machine that has been up a
 /// while.
@@ -33,8 +30,6 @@ struct HostOptions {
   bool keeps_log = false;
   /// The trace lists the system calls.
   bool lists_calls = false;
-  /// As in ProcessHost.
-  std::vector<CodePlace> busy_loops{};
   /// By the name of a host. They outlast the run.
   std::map<std::string, SpareDirectory>* spare_directories = nullptr;
 };
@@ -64,7 +59,7 @@ class Host {
     const HostSet& cluster;
     const HostOptions& options;
     HostRecord& record;
-    Findings& findings;
+    RunRecord& run;
     Stream& choices;
   };
   Host(const Parts& parts, std::uint32_t index, std::uint64_t life, const DiskImage& image);
@@ -76,6 +71,8 @@ class Host {
   void begin_step(Now now);
   std::int64_t now() const { return now_; }
   void wake_by(std::int64_t time) { wake_at_ = std::min(wake_at_, time); }
+  /// As wake_by(), for a time of the run, which may be kSimNever.
+  void wake_at(SimTime time);
   void note(std::string text) { step_.notes.push_back(std::move(text)); }
   /// Lets the command in this slot run if it is due, and reads its log and its assertions.
   std::optional<RunningCommand::Output> run(Slot slot);
@@ -123,14 +120,11 @@ class Host {
   void judge_exit(const ProcessOutput& output);
   /// Its server has ended, and will not start again before a kill or a power cut.
   bool has_ended() const { return has_ended_; }
-  /// `what` follows the name of the host and identifies the failure. `evidence` follows it as it is.
-  void fail(std::string_view oracle, const std::string& what, const std::string& evidence);
-  /// A violation, unless this property alone is disabled. The last two are as in Violation.
-  void break_property(const std::string& name, std::string_view oracle, std::string detail,
-                      std::string about);
-  /// As fail(), for a failure that breaks this property. It lists no gaps, which seldom bear on an assertion.
-  void fail_property(const std::string& name, std::string_view oracle, const std::string& what,
-                     const std::string& evidence);
+  // In these two, `what` follows the name of the host and identifies the failure.
+  /// The command that last ran has ended with a status that breaks the obligation.
+  void fail_by_exit(Obligation obligation, const std::string& what);
+  /// A program has printed or sent something that counts as a crash.
+  void fail_by_quote(const std::string& what, const std::string& quote);
 
   Standing standing() const { return standing_; }
   /// From its hints.
@@ -151,12 +145,16 @@ class Host {
   /// Returns whether the line only tells a role or a state.
   bool read_hint(const std::string& line);
   void read_assertion(const std::string& line);
+  /// The command that last ran has ended or crashed.
+  void fail_at_end(Obligation obligation, Violation violation);
+  /// Returns a violation that quotes the program, in place of its last words.
+  Violation quoting(std::string_view oracle, const std::string& what, const std::string& quote) const;
 
   const HostSetup& setup_;
   const std::vector<std::string>& failing_lines_;
   const HostOptions& options_;
   HostRecord& record_;
-  Findings& findings_;
+  RunRecord& run_;
   HostMachine machine_;
   /// Added to the host's wall clock.
   Duration wall_offset_;
@@ -182,6 +180,8 @@ class Host {
   bool has_ended_ = false;
   /// In the last run(), a program that may crash has.
   bool has_allowed_crash_ = false;
+  /// As in RunningCommand::Output, of the last run().
+  std::string_view own_limit_;
   /// The running server has printed ReadySign::log, or has said that its setup is complete.
   bool has_said_ready_ = false;
 

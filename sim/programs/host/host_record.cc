@@ -8,6 +8,7 @@
 #include <cctype>
 
 #include "sim/linux/base/text.h"
+#include "sim/programs/host/templates.h"
 
 namespace pawl::sim::external {
 namespace {
@@ -25,14 +26,38 @@ bool looks_like_error(std::string line) {
          std::ranges::any_of(kWords, [&](const char* word) { return line.contains(word); });
 }
 
+/// A server that never became ready may have been given a file that was meant as a template.
+std::string template_advice(const HostSetup& host, const HostRecord& record) {
+  if (!host.files || host.role != HostSetup::Role::Server || host.is_tool || host.node || record.was_ready)
+    return {};
+  for (const CopiedFile& file : *host.files)
+    if (!file.is_template && file.content && with_host_variables(*file.content, host) != *file.content)
+      return fmt::format(
+          "its file {} contains $HOST or $INDEX, and `files` are copied unchanged; if those are to be "
+          "replaced, list it under `templates`",
+          file.name);
+  return {};
+}
+
 }  // namespace
 
-void PropertyRecord::add(const PropertyRecord& other) {
-  for (const auto flag :
-       {&PropertyRecord::is_named, &PropertyRecord::has_held, &PropertyRecord::holds_unless_broken,
-        &PropertyRecord::is_broken, &PropertyRecord::is_violation, &PropertyRecord::can_be_disabled,
-        &PropertyRecord::must_be_reached, &PropertyRecord::is_reached, &PropertyRecord::may_fail})
-    this->*flag = this->*flag || other.*flag;
+Violation violation_of_host(const HostSetup& host, const HostRecord& record, std::string_view oracle,
+                            const std::string& what) {
+  return {.oracle = std::string(oracle),
+          .detail = host.name + ' ' + what,
+          .about = what,
+          .advice = template_advice(host, record),
+          .output = record.last_words(),
+          .gaps = record.gaps.text()};
+}
+
+Obligation command_obligation(const HostSetup& host) {
+  return {host.role == HostSetup::Role::Driver ? Obligation::Kind::Driver : Obligation::Kind::Command,
+          host.name};
+}
+
+Obligation obligation_of_line(const std::string& text) {
+  return {Obligation::Kind::Rule, fmt::format("no log contains {:?}", text)};
 }
 
 void HostRecord::add_recent(const std::string& line) {

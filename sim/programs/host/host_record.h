@@ -3,36 +3,16 @@
 
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "sim/programs/host/container_root.h"
 #include "sim/programs/host/gap_list.h"
+#include "sim/programs/host/host_setup.h"
+#include "sim/programs/verdict/events.h"
 
 namespace pawl::sim::external {
-
-/// What a run has seen of a property.
-struct PropertyRecord {
-  /// By the user, and not by the simulator.
-  bool is_named = false;
-  bool has_held = false;
-  /// It counts as held if the run reaches its end.
-  bool holds_unless_broken = false;
-  bool is_broken = false;
-  /// That is the violation of the run.
-  bool is_violation = false;
-  /// By --oracles-off, as a single property.
-  bool can_be_disabled = false;
-  /// By some run of the campaign.
-  bool must_be_reached = false;
-  bool is_reached = false;
-  /// As in HostSetup::may_fail.
-  bool may_fail = false;
-
-  /// Adds what another host has seen.
-  void add(const PropertyRecord& other);
-};
 
 struct HostRecord {
   /// Of its own command.
@@ -49,8 +29,8 @@ struct HostRecord {
   /// The lines that keep_line() was given.
   std::string log;
   GapList gaps;
-  /// By name.
-  std::map<std::string, PropertyRecord> properties;
+  /// Its server has been ready at some time.
+  bool was_ready = false;
   /// Its programs have evaluated an Antithesis assertion.
   bool has_asserted = false;
   /// One has sent Antithesis' `setup_complete`.
@@ -65,5 +45,14 @@ struct HostRecord {
   /// Such as `; its last errors: TEXT; it last printed: TEXT`.
   std::string last_words() const;
 };
+
+/// Returns a violation that says the host's name and `what`, with the host's last words and its gaps. `what`
+/// identifies the failure.
+Violation violation_of_host(const HostSetup& host, const HostRecord& record, std::string_view oracle,
+                            const std::string& what);
+/// The obligation of the host's commands to end with status 0.
+Obligation command_obligation(const HostSetup& host);
+/// The obligation of all logs not to contain this text of `fail_on_log`.
+Obligation obligation_of_line(const std::string& text);
 
 }  // namespace pawl::sim::external

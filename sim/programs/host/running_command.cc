@@ -1,8 +1,13 @@
 #include "sim/programs/host/running_command.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <utility>
+
+#include "core/base/time.h"
 #include "sim/linux/base/text.h"
 #include "sim/programs/host/antithesis.h"
 
@@ -15,6 +20,26 @@ void split_lines(std::string& partial, const std::string& bytes, bool is_last,
   partial += bytes;
   if (is_last || partial.size() > kLineSizeMax) partial += '\n';
   std::ranges::move(take_lines(partial), std::back_inserter(lines));
+}
+
+/// The real kernel fails a program's calls at the limits of the simulator's shell, although the program is
+/// told that it has higher ones. The supervisor never sees those calls, so only the program's log shows them.
+std::string_view shell_limit_in(std::string_view line) {
+  const auto is_below = [](auto resource, rlim_t promised) {
+    rlimit limit{};
+    return getrlimit(resource, &limit) == 0 && limit.rlim_max < promised;
+  };
+  static const bool lacks_memory = is_below(RLIMIT_AS, RLIM_INFINITY) || is_below(RLIMIT_DATA, RLIM_INFINITY);
+  static const bool lacks_descriptors = is_below(RLIMIT_NOFILE, kProgramDescriptors);
+  constexpr std::array kMemoryErrors{"annot allocate",    "ut of memory",      "bad_alloc",
+                                     "MemoryError",       "memory allocation", "failed to map",
+                                     "failed to reserve", "not reserve enough"};
+  if (lacks_memory &&
+      std::ranges::any_of(kMemoryErrors, [&](const char* words) { return line.contains(words); }))
+    return "a program has run out of memory under this shell's limit; raise `ulimit -v` and `ulimit -d`";
+  if (lacks_descriptors && line.contains("oo many open files"))
+    return "a program has run out of descriptors under this shell's limit; raise `ulimit -Hn`";
+  return {};
 }
 
 }  // namespace
@@ -49,6 +74,14 @@ RunningCommand::Output RunningCommand::step(std::int64_t now, std::int64_t wall)
   });
   output.unfinished_assertions =
       std::ssize(partial_assertions_) - static_cast<std::int64_t>(unfinished_before);
+  for (const std::string& line : output.log)
+    if (const std::string_view limit = shell_limit_in(line); !limit.empty()) own_limit_ = limit;
+  for (const Gap& gap : raw.gaps)
+    if (output_is_ == OutputIs::Bytes && gap.what.starts_with(kOutsideWriteGap))
+      own_limit_ = "a node cannot change real files; let it write below its working directory or /tmp";
+  // A program that goes on to wait has got over the limit. One that only computes wakes again within 2 ms.
+  if (!is_last && wake_at_ > now + milliseconds(2).ns) own_limit_ = {};
+  output.own_limit = own_limit_;
   return output;
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sim/linux/process.h"
@@ -27,6 +28,8 @@ class RunningCommand {
     std::vector<std::string> assertions{};
     /// The change in the number of processes that have written only part of an assertion.
     std::int64_t unfinished_assertions = 0;
+    /// If the command has met a limit of the simulator and has not waited since, this names the remedy.
+    std::string_view own_limit{};
   };
 
   RunningCommand(std::unique_ptr<Process> process, OutputIs output_is)
@@ -49,6 +52,7 @@ class RunningCommand {
   OutputIs output_is_;
   std::int64_t wake_at_ = 0;
   std::int64_t terminated_at_ = kNoDeadline;
+  std::string_view own_limit_;
   /// Lines that have not ended.
   std::string partial_output_;
   std::string partial_error_;

@@ -54,9 +54,7 @@ std::vector<PlannedAction> plan_actions(std::span<const OperatorAction> actions,
   std::vector<PlannedAction> plan;
   draw_times(actions, length, is_storm, choices, plan);
   // Of two at the same time, the one that the scenario names first comes first.
-  for (std::size_t i = 0; i < plan.size(); ++i) plan[i].turn = i;
-  std::ranges::sort(plan, {}, [](const PlannedAction& each) { return std::pair(each.at.ns, each.turn); });
-  for (std::size_t i = 0; i < plan.size(); ++i) plan[i].turn = i;
+  std::ranges::sort(plan, {}, [](const PlannedAction& each) { return std::pair(each.at.ns, each.action); });
   draw_hosts(actions, choices, plan);
   return plan;
 }

@@ -34,8 +34,6 @@ struct PlannedAction {
   const OperatorAction* action = nullptr;
   std::uint32_t host = 0;
   Duration at;
-  /// Its place among all of the run.
-  std::size_t turn = 0;
 };
 
 /// In the order of their times. `length` is that of the faults. Recurring actions are only for a storm.

@@ -13,6 +13,11 @@ std::uint32_t Cluster::index_of(const std::string& name) const {
   return static_cast<std::uint32_t>(std::ranges::find(hosts, name, &HostSetup::name) - hosts.begin());
 }
 
+std::string Cluster::group_of(std::uint32_t host) const {
+  const LeaderSign& sign = hosts[host].leader;
+  return sign.is_set() ? sign.log + '\n' + sign.command : first_of_block(host).name;
+}
+
 Cluster with_nodes(Cluster cluster, std::uint32_t count) {
   const Program& program = cluster.nodes.value().program;
   for (std::uint32_t i = 0; i < count; ++i) {

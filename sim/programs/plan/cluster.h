@@ -21,6 +21,9 @@ namespace pawl::sim::external {
 
 /// Runs the actions that name no host.
 inline constexpr const char* kToolHost = "tool";
+/// These values of `aim_at` make a fault strike at sites of the disk, or at requests.
+inline constexpr std::string_view kSiteAim = "site";
+inline constexpr std::string_view kRequestAim = "request";
 inline constexpr std::string_view kEveryMember = "*";
 /// The only client script of nodes.
 inline constexpr std::string_view kScriptName = "mixed";
@@ -28,7 +31,6 @@ inline constexpr std::string_view kScriptName = "mixed";
 inline constexpr PlainKnob kStallKnob{"thread_stall_permille", 0};
 /// TCP may split longer writes, at multiples of this size.
 inline constexpr PlainKnob kSegmentSizeKnob{"tcp_segment_bytes", kEthernetSegmentSize};
-inline constexpr std::array kServerKnobs{kStallKnob, kSegmentSizeKnob};
 
 // For the first two, 0 stands for the workload's default.
 inline constexpr PlainKnob kTimeoutKnob{"request_timeout_ms", 0};
@@ -38,6 +40,8 @@ inline constexpr PlainKnob kTransactionLengthKnob{"max_txn_length", 4};
 inline constexpr PlainKnob kSettleKnob{"settle_ms", 10'000};
 inline constexpr PlainKnob kAvailabilityKnob{"availability_ppm", 0};
 inline constexpr PlainKnob kSilentNodesKnob{"allow_silent_nodes", 0};
+inline constexpr std::array kServerKnobs{kStallKnob,        kSegmentSizeKnob,       kKeyCountKnob,
+                                         kWritesPerKeyKnob, kTransactionLengthKnob, kAvailabilityKnob};
 inline constexpr std::array kNodeKnobs{kTimeoutKnob, kKeyCountKnob, kWritesPerKeyKnob, kTransactionLengthKnob,
                                        kSettleKnob,  kStallKnob,    kAvailabilityKnob, kSilentNodesKnob};
 
@@ -95,7 +99,7 @@ struct Cluster : HostSet {
   /// with_nodes().
   std::optional<NodeSetup> nodes;
   std::uint32_t driver_count = 0;
-  /// Or actions that stop a server.
+  /// True if the scenario has faults, or actions that stop a server.
   bool has_faults = false;
   RunMix mix;
   HoldSetup holds;
@@ -125,6 +129,9 @@ struct Cluster : HostSet {
   }
   /// The number of hosts if none has this name.
   std::uint32_t index_of(const std::string& name) const;
+  const HostSetup& first_of_block(std::uint32_t host) const { return hosts[host + 1 - hosts[host].index]; }
+  /// Names the host's cluster for the LeaderWatch. The blocks with the same LeaderSign form one cluster.
+  std::string group_of(std::uint32_t host) const;
 };
 
 /// Adds so many nodes, and after them the host of Maelstrom's services.

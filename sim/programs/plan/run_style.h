@@ -3,11 +3,11 @@
 // only disturb, and some need one fault that outlasts a failure detector.
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 #include "sim/programs/host/thread_choices.h"
 #include "sim/programs/plan/cluster.h"
+#include "sim/run/needs.h"
 
 namespace pawl::sim::external {
 
@@ -24,10 +24,12 @@ struct RunStyle {
   bool is_synced = false;
   /// Only of a storm: each fault waits until the service has got over the last one.
   bool is_paced = false;
-  /// Only of Kind::Calm, unless the scenario has set its own.
-  std::optional<StallRate> stalls{};
+  /// How often threads stall during the faults.
+  StallRate stalls{};
   /// Only of Kind::Outage.
   Duration outage{};
+  /// What the minimiser has left of the run.
+  Needs needs{};
 
   /// For the summary.
   std::string_view name() const;

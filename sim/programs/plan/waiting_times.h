@@ -3,11 +3,14 @@
 // recovery, so one setting suits a run to a slow program.
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 
 #include "core/base/time.h"
 
 namespace pawl::sim::external {
+
+inline std::int64_t in_ms(Duration duration) { return duration.ns / milliseconds(1).ns; }
 
 struct WaitingTimes {
   /// TCP and many programs double the pause between their retries, so after a long outage the next one may be

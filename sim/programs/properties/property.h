@@ -7,11 +7,9 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "sim/system/system.h"
 
 namespace pawl::sim::external {
 
-inline constexpr OracleRule kPropertyRule{"property", "Every property that the scenario states holds."};
 /// Runs their commands and queries.
 inline constexpr const char* kPropertyHost = "properties";
 

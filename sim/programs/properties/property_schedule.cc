@@ -14,7 +14,7 @@ using PropertyKind = StatedProperty::Kind;
 
 /// A fault may leave an evaluation waiting for ever.
 constexpr Duration kEvaluationTime = seconds(10);
-constexpr std::int64_t kLullSlowdown = 5;
+constexpr std::int64_t kOutageSlowdown = 5;
 
 }  // namespace
 
@@ -49,12 +49,12 @@ SimTime PropertySchedule::deadline_of(const Entry& entry) const {
                                       : entry.last_from + entry.property->time_limit.value_or(usual_limit_);
 }
 
-const StatedProperty* PropertySchedule::begin_evaluation(SimTime now, bool is_lull) {
+const StatedProperty* PropertySchedule::begin_evaluation(SimTime now, bool is_in_outage) {
   if (current_ != nullptr || now < next_time()) return nullptr;
   current_ = &*std::ranges::min_element(
       entries_, {}, [](const Entry& entry) { return entry.has_verdict ? kSimNever : entry.due; });
   began_ = now;
-  is_lull_ = is_lull;
+  is_in_outage_ = is_in_outage;
   give_up_at_ = now + kEvaluationTime;
   // A command may be slow. A query that hangs has a connection from the time of the faults.
   if (current_->last_from != kSimNever && !current_->property->command.empty())
@@ -83,7 +83,7 @@ std::optional<PropertySchedule::Verdict> PropertySchedule::end_evaluation(const 
   Entry& entry = *std::exchange(current_, nullptr);
   const auto kind = judge(entry, evaluation.result);
   if (!kind) {
-    Duration pause = entry.property->interval * (is_lull_ ? kLullSlowdown : 1);
+    Duration pause = entry.property->interval * (is_in_outage_ ? kOutageSlowdown : 1);
     // A long wait costs few evaluations.
     if (drivers_ended_ != kSimNever) pause = std::max(pause, nanoseconds((now - drivers_ended_).ns / 4));
     entry.due = began_ < entry.last_from && entry.last_from != kSimNever

@@ -28,7 +28,7 @@ class PropertySchedule {
   /// The drivers have ended. Only the first call counts.
   void begin_last_evaluations(SimTime now);
   /// Begins an evaluation if one is due and none is under way. During a long outage they are rarer.
-  const StatedProperty* begin_evaluation(SimTime now, bool is_lull);
+  const StatedProperty* begin_evaluation(SimTime now, bool is_in_outage);
   /// Null if none is under way.
   const StatedProperty* current() const { return current_ == nullptr ? nullptr : current_->property; }
   /// Each property gets one verdict.
@@ -56,7 +56,7 @@ class PropertySchedule {
   Entry* current_ = nullptr;
   SimTime began_;
   SimTime give_up_at_;
-  bool is_lull_ = false;
+  bool is_in_outage_ = false;
 };
 
 }  // namespace pawl::sim::external

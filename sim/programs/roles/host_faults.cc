@@ -1,5 +1,7 @@
 #include "sim/programs/roles/host_faults.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cerrno>
 
@@ -11,24 +13,8 @@ constexpr Duration kRestartAfterFailedDisk = milliseconds(50);
 
 }  // namespace
 
-SiteNemesis::Visit HostSites::visit_now() const {
-  const HostSetup& host = run_.cluster.hosts[index_];
-  const HostProgress& progress = run_.hosts[index_];
-  const SimTime now = run_.now();
-  return {.owner = {run_.first_of_block(host).name, progress.stops_done,
-                    progress.is_in_action && !progress.next_action()->action->is_live},
-          .host_number = index_ + 1,
-          .host_name = host.name,
-          .now = now,
-          .faults_begin = run_.faults_begin(),
-          .is_spared = run_.phase() == ClusterRun::Phase::Recovering ||
-                       (run_.style.is_synced && now < run_.faults_begin()),
-          .are_faults_delayed = run_.delays_faults()};
-}
-
-SiteAnswer HostSites::before_call(const SiteCall& call) {
-  if (run_.phase() > ClusterRun::Phase::Recovering) return {};
-  const std::optional<SiteHit> hit = run_.sites.visit(visit_now(), call);
+SiteAnswer HostFaults::before_call(const SiteCall& call) {
+  const std::optional<SiteHit> hit = run_.faults.visit(index_, is_in_action(), call);
   if (!hit) return {};
   suffer(*hit, 0);
   // A write may still fit into the space that its file has.
@@ -37,32 +23,28 @@ SiteAnswer HostSites::before_call(const SiteCall& call) {
   return {.ends_step = true};
 }
 
-SiteAnswer HostSites::before_send(const SiteSend& send) {
+SiteAnswer HostFaults::before_send(const SiteSend& send) {
   const std::optional<SiteHit> hit = visit_request(requests_.before_send(send));
   if (hit) suffer(*hit, send.sender.connection);
   return {.ends_step = hit.has_value()};
 }
 
-bool HostSites::before_arrival(const Segment& segment) {
+bool HostFaults::before_arrival(const Segment& segment) {
   const std::optional<SiteHit> hit = visit_request(requests_.before_arrival(segment));
   if (hit) suffer(*hit, segment.sender.connection);
   return !hit || hit->kind != SiteFaultKind::LoseReply;
 }
 
-std::optional<SiteHit> HostSites::visit_request(const std::optional<RequestVisit>& request) {
-  if (!request || run_.phase() > ClusterRun::Phase::Recovering || kill_ || power_cut_) return std::nullopt;
-  SiteNemesis::Visit visit = visit_now();
-  // After a fault during `setup`, nothing but the readiness of the servers could be judged.
-  visit.is_spared = visit.is_spared || run_.phase() == ClusterRun::Phase::Setup;
-  std::optional<SiteHit> hit = run_.sites.visit(visit, *request);
+std::optional<SiteHit> HostFaults::visit_request(const std::optional<RequestVisit>& request) {
+  if (!request || kill_ || power_cut_) return std::nullopt;
+  std::optional<SiteHit> hit = run_.faults.visit(index_, is_in_action(), *request);
   has_struck_request_ = has_struck_request_ || hit;
   return hit;
 }
 
-void HostSites::suffer(const SiteHit& hit, std::uint64_t connection) {
+void HostFaults::suffer(const SiteHit& hit, std::uint64_t connection) {
   const SimTime end = run_.now() + hit.lasts;
   hits_.push_back(hit);
-  run_.on_site_fault(run_.cluster.hosts[index_], hit.kind);
   switch (hit.kind) {
     case SiteFaultKind::KillProcess:
       kill_ = hit.lasts;
@@ -85,14 +67,14 @@ void HostSites::suffer(const SiteHit& hit, std::uint64_t connection) {
   }
 }
 
-void HostSites::end_action(bool has_succeeded) {
+void HostFaults::end_action(bool has_succeeded) {
   if (has_succeeded && watches_disk()) before_call({});
   for (SimTime* until : {&full_until_, &failed_until_})
     if (*until != kSimNever) *until = run_.now();
   heal();
 }
 
-SimTime HostSites::heal() {
+SimTime HostFaults::heal() {
   const auto ends = [&](SimTime& until) {
     const bool is_over = until <= run_.now();
     if (is_over) until = kSimNever;
@@ -110,25 +92,29 @@ SimTime HostSites::heal() {
   return std::min({paused_until_, full_until_, failed_until_, requests_.end_delays()});
 }
 
-void HostSites::set_disk_full(bool is_full) {
+void HostFaults::set_disk_full(bool is_full) {
   is_full_by_time_ = is_full;
   update_disk_space();
 }
 
-bool HostSites::on_interruption(std::string_view what) {
+bool HostFaults::on_interruption(std::string_view what) {
   auto recent = requests_.take_recent();
   if (recent.empty()) return false;
-  run_.sites.add_interruption(run_.now(), run_.cluster.hosts[index_].name + " " + std::string(what),
-                              std::move(recent));
+  run_.record.add(StruckFault{.source = StruckFault::Source::Interruption,
+                              .at = run_.now(),
+                              .text = fmt::format("{} {} after `{}`", host_.setup().name, what,
+                                                  recent.back()->summary(kRequestShownSize)),
+                              .request = recent.back(),
+                              .recent = recent});
   return true;
 }
 
-void HostSites::update_disk_space() {
+void HostFaults::update_disk_space() {
   // A fault at a site has sites of its own for new files.
   host_.machine().set_disk_full(is_full_by_time_ || full_until_ != kSimNever, is_full_by_time_);
 }
 
-void HostSites::decide_survivors(UnsyncedChanges& changes) const {
+void HostFaults::decide_survivors(UnsyncedChanges& changes) const {
   if (!power_cut_) return;
   if (power_cut_->kind == SiteFaultKind::Crash) changes.survivors = Survivors::None;
   if (power_cut_->kind == SiteFaultKind::CrashKeepAll) changes.survivors = Survivors::All;

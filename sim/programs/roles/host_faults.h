@@ -1,6 +1,6 @@
 #pragma once
 // Tells the run of the sites that one host passes, and carries out the faults that strike it there.
-// ClusterHost does the kills, because it knows the commands.
+// The Role does the kills, because it knows the commands.
 
 #include <optional>
 #include <span>
@@ -9,13 +9,13 @@
 
 #include "sim/programs/host/host.h"
 #include "sim/programs/roles/request_sites.h"
-#include "sim/programs/run/phases.h"
+#include "sim/programs/run/run_parts.h"
 
 namespace pawl::sim::external {
 
-class HostSites final : public SiteObserver {
+class HostFaults final : public SiteObserver {
  public:
-  HostSites(ClusterRun& run, std::uint32_t index, Host& host)
+  HostFaults(RunParts& run, std::uint32_t index, Host& host)
       : run_(run), index_(index), host_(host), requests_(run, index, host) {}
 
   /// Null if the run does not watch its sites.
@@ -49,17 +49,17 @@ class HostSites final : public SiteObserver {
   void decide_survivors(UnsyncedChanges& changes) const;
 
  private:
-  bool watches_disk() const override { return run_.sites.watches_disks(); }
-  bool watches_sends() const override { return run_.sites.watches_requests(); }
+  bool watches_disk() const override { return run_.faults.watches_disks(); }
+  bool watches_sends() const override { return run_.faults.watches_requests(); }
   SiteAnswer before_call(const SiteCall& call) override;
   SiteAnswer before_send(const SiteSend& send) override;
-  SiteNemesis::Visit visit_now() const;
+  bool is_in_action() const { return run_.hosts[index_].action_command == HostState::ActionCommand::Running; }
   std::optional<SiteHit> visit_request(const std::optional<RequestVisit>& request);
   /// `connection` is that of a request.
   void suffer(const SiteHit& hit, std::uint64_t connection);
   void update_disk_space();
 
-  ClusterRun& run_;
+  RunParts& run_;
   std::uint32_t index_;
   Host& host_;
   RequestSites requests_;

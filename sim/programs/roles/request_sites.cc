@@ -8,7 +8,7 @@ namespace {
 constexpr std::size_t kRecentRequestsKept = 6;
 
 /// Of requests that travel together, the first write or else the first read. Null if there is neither.
-std::shared_ptr<Exchange> weightiest_of(std::vector<std::shared_ptr<Exchange>> requests) {
+std::shared_ptr<Exchange> first_write_or_read(std::vector<std::shared_ptr<Exchange>> requests) {
   std::erase_if(requests, [](const auto& request) { return !request->can_be_site(); });
   const auto first = std::ranges::min_element(requests, {}, [](const auto& each) { return each->kind.role; });
   return first == requests.end() ? nullptr : *first;
@@ -19,7 +19,7 @@ std::shared_ptr<Exchange> weightiest_of(std::vector<std::shared_ptr<Exchange>> r
 bool RequestSites::has_sites(const Endpoint& self) const {
   const Cluster& cluster = run_.cluster;
   const HostSetup& host = cluster.hosts[index_];
-  if (!run_.sites.watches_requests() || !self.is_initiator ||
+  if (!run_.faults.watches_requests() || !self.is_initiator ||
       host_with_ip(self.remote.ip) >= cluster.server_count)
     return false;
   // A workload's client never repeats a request, so against one server a lost reply would test nothing.
@@ -34,17 +34,17 @@ RequestVisit RequestSites::visit_of(const Endpoint& self, std::shared_ptr<const 
   return {.exchange = std::move(exchange),
           .is_reply = is_reply,
           .peer = peer.name,
-          .peer_block = run_.first_of_block(peer).name,
+          .peer_block = run_.cluster.first_of_block(host_with_ip(self.remote.ip)).name,
           .is_spared =
               host.role == HostSetup::Role::Driver || std::ranges::count(run_.cluster.mix.spared, index_) > 0,
           .recent = recent_};
 }
 
 std::optional<RequestVisit> RequestSites::before_send(const SiteSend& send) {
-  Conversation* const conversation = run_.conversations.find(send.sender.connection);
+  Conversation* const conversation = run_.traffic.conversations.find(send.sender.connection);
   if (conversation == nullptr || !has_sites(send.sender)) return std::nullopt;
   conversation->add(Side::Client, send.offset, send.bytes);
-  const std::shared_ptr<Exchange> request = weightiest_of(conversation->read(Side::Client));
+  const std::shared_ptr<Exchange> request = first_write_or_read(conversation->read(Side::Client));
   if (!request) return std::nullopt;
   request->is_watched = true;
   if (recent_.size() == kRecentRequestsKept) recent_.erase(recent_.begin());
@@ -55,9 +55,9 @@ std::optional<RequestVisit> RequestSites::before_send(const SiteSend& send) {
 void RequestSites::on_sent(std::span<Segment> segments) {
   for (const Segment& segment : segments)
     if (segment.kind == Segment::Kind::Syn &&
-        (run_.conversations.labels_segments() || tells_calls() || has_sites(segment.sender)))
-      run_.conversations.open(segment.sender.connection);
-  const std::vector<SentRequest> requests = run_.conversations.on_sent(segments);
+        (run_.traffic.conversations.labels_segments() || tells_calls() || has_sites(segment.sender)))
+      run_.traffic.conversations.open(segment.sender.connection);
+  const std::vector<SentRequest> requests = run_.traffic.conversations.on_sent(segments);
   if (!tells_calls()) return;
   calls_.on_requests(requests);
   tell_calls(&host_.machine().network());
@@ -71,19 +71,19 @@ bool RequestSites::tells_calls() const {
 void RequestSites::tell_calls(const HostNetwork* network) {
   // The hosts of a run that has ended have no clock any more.
   if (network != nullptr) now_ = run_.now();
-  calls_.take_ended(run_.cluster.hosts[index_].name, network, now_, run_.told_calls);
+  calls_.take_ended(run_.cluster.hosts[index_].name, network, now_, run_.traffic.told_calls);
 }
 
 std::optional<RequestVisit> RequestSites::before_arrival(const Segment& segment) {
   const Endpoint self = segment.sender.peer();
-  std::vector<std::shared_ptr<Exchange>> answered = run_.conversations.on_arrival(segment);
+  std::vector<std::shared_ptr<Exchange>> answered = run_.traffic.conversations.on_arrival(segment);
   if (answered.empty() || !host_.machine().network().is_open(self.connection)) return std::nullopt;
   calls_.on_replies(answered);
   if (!has_sites(self)) return std::nullopt;
   // A server's host also runs commands that have no sites, such as its readiness check.
   if (run_.cluster.hosts[index_].role == HostSetup::Role::Server)
     std::erase_if(answered, [](const auto& request) { return !request->is_watched; });
-  const std::shared_ptr<Exchange> request = weightiest_of(std::move(answered));
+  const std::shared_ptr<Exchange> request = first_write_or_read(std::move(answered));
   return request ? std::optional(visit_of(self, request, true)) : std::nullopt;
 }
 

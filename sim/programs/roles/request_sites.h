@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "sim/programs/host/host.h"
-#include "sim/programs/run/phases.h"
+#include "sim/programs/run/run_parts.h"
 #include "sim/programs/service/http_calls.h"
 
 namespace pawl::sim::external {
 
 class RequestSites {
  public:
-  RequestSites(ClusterRun& run, std::uint32_t index, Host& host) : run_(run), index_(index), host_(host) {}
+  RequestSites(RunParts& run, std::uint32_t index, Host& host) : run_(run), index_(index), host_(host) {}
   ~RequestSites() { tell_calls(nullptr); }
   RequestSites(const RequestSites&) = delete;
   RequestSites& operator=(const RequestSites&) = delete;
@@ -47,7 +47,7 @@ class RequestSites {
   bool tells_calls() const;
   void tell_calls(const HostNetwork* network);
 
-  ClusterRun& run_;
+  RunParts& run_;
   std::uint32_t index_;
   Host& host_;
   /// The latest requests that were sites, oldest first.

@@ -4,18 +4,15 @@
 
 #include <utility>
 
+#include "sim/programs/verdict/verdict.h"
+
 namespace pawl::sim::external {
-namespace {
-
-std::string property_of_command(const TestCommand& command) { return command.name + " exits with 0"; }
-
-}  // namespace
 
 void TestCommands::direct() {
   for (std::size_t i = 0; i < commands_.size(); ++i) {
     const auto slot = static_cast<Host::Slot>(HostMachine::kFirstTestSlot + i);
     const TestCommand*& command = commands_[i];
-    const bool may_run = host_.is_running() && !run_.was_setup_interrupted();
+    const bool may_run = host_.is_running() && !run_.faults.was_setup_interrupted();
     if (command != nullptr &&
         (!may_run || host_.machine().command(slot) == nullptr || run_.composer.must_kill(*command))) {
       host_.note(command->name + " is killed");
@@ -32,19 +29,18 @@ void TestCommands::direct() {
 
 void TestCommands::on_end(Host::Slot slot, const ProcessOutput& output) {
   const TestCommand& command = *std::exchange(command_in(slot), nullptr);
-  const bool is_excused = host_.machine().command(slot)->has_seen_disk_error();
-  HostProgress& progress = run_.hosts[index_];
+  const ExitStatus status = status_of(
+      {.exit_code = output.exit_code, .was_disturbed = host_.machine().command(slot)->has_seen_disk_error()});
+  const Obligation property{Obligation::Kind::Property, command.name + " exits with 0"};
   host_.machine().remove(slot);
   host_.note(fmt::format("{} {}", command.name, output.end));
-  run_.composer.on_end(command, output.exit_code == 0 || !is_excused);
-  progress.properties[property_of_command(command)].add(
-      {.is_named = true, .has_held = output.exit_code == 0});
-  if (output.exit_code == 0)
-    ++progress.ended_commands;
-  else if (!is_excused)
-    host_.fail_property(property_of_command(command), kExitStatusRule.name,
-                        fmt::format("ran {}, which {}", command.name, output.end),
-                        progress.last_words() + progress.gaps.text());
+  run_.composer.on_end(command, status != ExitStatus::Excused);
+  if (status == ExitStatus::Failed)
+    host_.fail_by_exit(property, fmt::format("ran {}, which {}", command.name, output.end));
+  if (status != ExitStatus::Succeeded) return;
+  ++run_.hosts[index_].ended_commands;
+  run_.record.add({Observation::Type::Met, property});
+  run_.record.add({Observation::Type::Watched, command_obligation(host_.setup())});
 }
 
 void TestCommands::forget_all() {

@@ -4,13 +4,13 @@
 #include <array>
 
 #include "sim/programs/host/host.h"
-#include "sim/programs/run/phases.h"
+#include "sim/programs/run/run_parts.h"
 
 namespace pawl::sim::external {
 
 class TestCommands {
  public:
-  TestCommands(ClusterRun& run, std::uint32_t index, Host& host) : run_(run), index_(index), host_(host) {}
+  TestCommands(RunParts& run, std::uint32_t index, Host& host) : run_(run), index_(index), host_(host) {}
   ~TestCommands() { forget_all(); }
   TestCommands(const TestCommands&) = delete;
   TestCommands& operator=(const TestCommands&) = delete;
@@ -23,7 +23,7 @@ class TestCommands {
   void forget_all();
   const TestCommand*& command_in(Host::Slot slot) { return commands_[slot - HostMachine::kFirstTestSlot]; }
 
-  ClusterRun& run_;
+  RunParts& run_;
   std::uint32_t index_;
   Host& host_;
   /// Null where none runs.

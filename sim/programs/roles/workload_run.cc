@@ -6,10 +6,7 @@
 #include <array>
 #include <utility>
 
-#include <map>
 #include "sim/linux/base/text.h"
-#include "sim/oracle/builtin.h"
-#include "sim/oracle/history_check.h"
 #include "sim/programs/base/json.h"
 
 namespace pawl::sim::external {
@@ -21,7 +18,7 @@ constexpr std::array<std::uint64_t, 3> kValueSizes{20, 300, 6'000};
 constexpr Range kTurnJitterUs{0, 3'000};
 /// While the run only waits for a slow recovery.
 constexpr Duration kSlowInterval = milliseconds(500);
-constexpr Duration kLullInterval = seconds(1);
+constexpr Duration kOutageInterval = seconds(1);
 /// The clients of a calm run are so many times as fast, for so many calls. A workload without keys gets
 /// fewer, because its reads may return all that was written.
 constexpr std::int64_t kCalmSpeed = 10;
@@ -55,20 +52,30 @@ ToldCall told_call(std::string client, const std::string& operation, const std::
           .ended = now};
 }
 
-WorkloadSettings settings_of(const ClusterRun& run, const DriverWorkload& setup, const PlainPlan& plan,
+Violation violation_of_rejection(std::string_view oracle, const Rejection& rejection) {
+  return {.oracle = std::string(oracle),
+          .detail = rejection.what + ": " + rejection.detail,
+          .about = rejection.what,
+          .advice = rejection.advice};
+}
+
+WorkloadSettings settings_of(const RunParts& run, const DriverWorkload& setup, const PlainPlan& plan,
                              Stream& choices) {
+  const auto knob = [&](const PlainKnob& which) { return static_cast<std::uint64_t>(plan.knob(which.name)); };
   WorkloadSettings settings{
       .node_count = static_cast<std::uint32_t>(setup.servers.size()),
       .key_count = setup.kind->key_count,
-      .writes_per_key_max = kWritesPerKeyKnob.otherwise,
-      .transaction_length_max = kTransactionLengthKnob.otherwise,
+      .writes_per_key_max = knob(kWritesPerKeyKnob),
+      .transaction_length_max = knob(kTransactionLengthKnob),
       .settle = seconds(3),
-      .final_call_time = run.times().call(),
+      .final_call_time = run.times.call(),
       .may_clocks_jump = std::ranges::count(plan.faults, FaultKind::ClockJump, &FaultPlan::kind) > 0,
       .replica_count = setup.replica_count};
-  settings.is_minimal = run.needs.are_listed();
+  settings.names = setup.servers;
+  if (run.cluster.nodes) settings.silence_advice = "--allow-silent-nodes permits that";
+  settings.is_minimal = run.style.needs.are_listed();
   for (const std::string& server : setup.servers)
-    settings.duties.push_back(run.duty_of(run.cluster.index_of(server)));
+    settings.duties.push_back(run.members.duty_of(run.cluster.index_of(server)));
   // Replicas are where two readers are most likely to disagree.
   settings.separates_reads =
       run.style.kind == RunStyle::Kind::Calm && setup.kind->name == "list-append" &&
@@ -77,13 +84,12 @@ WorkloadSettings settings_of(const ClusterRun& run, const DriverWorkload& setup,
     // Some races need a key that does not exist yet, so keys may also be replaced sooner.
     settings.key_count =
         std::max<std::uint64_t>(1, settings.key_count - 1 - choices.choose("calm.fewer_keys", 2, 0));
-    settings.writes_per_key_max >>= choices.choose("calm.fewer_writes", 3, 0);
+    settings.writes_per_key_max =
+        std::max<std::uint64_t>(1, settings.writes_per_key_max >> choices.choose("calm.fewer_writes", 3, 0));
   }
-  if (!run.cluster.nodes) return settings;
-  const auto knob = [&](const PlainKnob& which) { return static_cast<std::uint64_t>(plan.knob(which.name)); };
+  // What the user has set also holds in a calm run.
   if (knob(kKeyCountKnob) != 0) settings.key_count = knob(kKeyCountKnob);
-  settings.writes_per_key_max = knob(kWritesPerKeyKnob);
-  settings.transaction_length_max = knob(kTransactionLengthKnob);
+  if (!run.cluster.nodes) return settings;
   settings.settle = milliseconds(plan.knob(kSettleKnob.name));
   settings.allows_silent_nodes = knob(kSilentNodesKnob) != 0;
   return settings;
@@ -91,18 +97,18 @@ WorkloadSettings settings_of(const ClusterRun& run, const DriverWorkload& setup,
 
 }  // namespace
 
-WorkloadRun::WorkloadRun(ClusterRun& cluster_run, const PlainPlan& plan, Stream& choices)
-    : run(cluster_run),
-      setup(cluster_run.cluster.workload.value()),
+WorkloadRun::WorkloadRun(RunParts& parts, const PlainPlan& plan, Stream& choices)
+    : run(parts),
+      setup(parts.cluster.workload.value()),
       generator(setup.kind->make(settings_of(run, setup, plan, choices))),
-      timeout(setup.timeout) {
+      timeout(setup.timeout),
+      required_ppm(static_cast<std::uint64_t>(plan.knob(kAvailabilityKnob.name))) {
   if (run.cluster.nodes) {
     const std::int64_t chosen_ms = plan.knob(kTimeoutKnob.name);
     timeout = milliseconds(
         chosen_ms != 0 ? chosen_ms : std::max(setup.kind->timeout_ms, plan.network.delay_us.max / 100));
     if (plan.knob(kSilentNodesKnob.name) != 0)
       for (std::uint32_t node = 0; node < run.cluster.server_count; ++node) run.service.excuse(node);
-    required_ppm = static_cast<std::uint64_t>(plan.knob(kAvailabilityKnob.name));
     return;
   }
   protocol.emplace(setup.kind->name, kValueSizes[choices.choose("value_size", kValueSizes.size(), 0)]);
@@ -113,20 +119,21 @@ WorkloadRun::WorkloadRun(ClusterRun& cluster_run, const PlainPlan& plan, Stream&
 std::vector<std::uint32_t> WorkloadRun::members() const {
   std::vector<std::uint32_t> nodes;
   for (std::uint32_t node = 0; node < setup.servers.size(); ++node)
-    if (run.hosts[run.cluster.index_of(setup.servers[node])].is_member()) nodes.push_back(node);
+    if (run.members.is_member(run.cluster.index_of(setup.servers[node]))) nodes.push_back(node);
   if (nodes.empty()) nodes.push_back(0);
   return nodes;
 }
 
 Duration WorkloadRun::next_interval(bool reads_replica) {
   if (run.service.is_slow(run.now())) return std::max(setup.interval, kSlowInterval);
-  if (run.is_lull()) return std::max(setup.interval, kLullInterval);
-  if (run.style.kind != RunStyle::Kind::Calm || run.now() < run.faults_begin()) return setup.interval;
-  run.has_made_all_calls =
+  if (run.faults.is_middle_of_outage()) return std::max(setup.interval, kOutageInterval);
+  if (run.style.kind != RunStyle::Kind::Calm || run.now() < run.faults.begin()) return setup.interval;
+  const bool has_made_all_calls =
       history.calls().size() >= (setup.kind->key_count > 0 ? kCalmCalls : kCalmCallsWithoutKeys);
+  if (has_made_all_calls) run.phases.end_load();
   // While the writers wait for each other, a replica has nothing new to show.
   const bool is_idle = reads_replica && run.now() > last_primary_call + setup.interval;
-  const bool is_fast = !run.has_made_all_calls && run.phase() == ClusterRun::Phase::Driving && !is_idle;
+  const bool is_fast = !has_made_all_calls && run.phase() == Phase::Driving && !is_idle;
   return is_fast ? nanoseconds(setup.interval.ns / kCalmSpeed) : setup.interval;
 }
 
@@ -153,29 +160,25 @@ void WorkloadRun::judge(std::vector<Figure>& figures) const {
   if (omitted > 0) figures.push_back({kOmittedFigure, omitted});
   const std::uint64_t calls = history.calls().size();
   if (is_complete && successes * 1'000'000 < required_ppm * calls)
-    run.findings().violated(kAvailabilityRule.name,
-                            fmt::format("only {} of {} calls succeeded", successes, calls));
+    run.record.fail({Obligation::Kind::Rule, std::string(kAvailabilityRule.name)},
+                    {std::string(kAvailabilityRule.name),
+                     fmt::format("only {} of {} calls succeeded", successes, calls)});
+  if (const std::string reason = doubt(); !reason.empty())
+    run.record.add({Observation::Type::Unobserved, {Obligation::Kind::Calls}, reason});
 }
 
 void WorkloadRun::judge_lost_data() const {
-  const std::string lost = is_complete ? generator->lost_data() : "";
-  if (!lost.empty()) run.findings().violated(kWritesVisibleRule.name, lost, lost.substr(0, lost.find(':')));
+  if (const auto lost = is_complete ? generator->lost_data() : std::nullopt)
+    run.record.fail({Obligation::Kind::History}, violation_of_rejection(kWritesVisibleRule.name, *lost));
 }
 
-void WorkloadRun::complete(RunResult& result) const {
-  if (result.violation && result.violation->about == kRejectedHistory)
-    result.violation->detail = with_client_names(result.violation->detail);
-  if (result.violation) return;
+void WorkloadRun::add_counts(std::vector<Count>& counts) const {
   // A server that refuses every call of one kind must not pass because the checker saw none.
-  std::map<std::string, std::uint64_t> successes;
   for (const OperationHistory::Call& call : history.calls())
     if (call.completion.is_omitted || (run.cluster.model.empty() && call.operation.is_for_checker) ||
         (!call.operation.is_for_checker && call.operation.function != kBulkWrite))
-      successes[call.operation.function] += call.completion.end == CallEnd::Done ? 1 : 0;
-  for (const auto& [function, count] : successes) {
-    const Floor floor = success_count(function, count);
-    if (std::ranges::count(result.floors, floor.what, &Floor::what) == 0) result.floors.push_back(floor);
-  }
+      counts.push_back({Counted::SuccessfulCalls, call.operation.function,
+                        call.completion.end == CallEnd::Done ? 1U : 0U});
 }
 
 void WorkloadDriver::join(WorkloadRun& workload, std::uint32_t driver) {
@@ -192,14 +195,15 @@ void WorkloadDriver::take_turn() {
   const std::vector<std::uint32_t> members = workload_->members();
   // All clients move on at each change, so that a new member gets one.
   const std::size_t own =
-      (driver_ - setup.first_driver + workload_->run.membership_changes()) % members.size();
+      (driver_ - setup.first_driver + workload_->run.members.change_count()) % members.size();
   const std::uint32_t node = members[own];
   reads_replica_ = node + setup.replica_count >= setup.servers.size();
   const bool is_served = perform_if_needed(node);
   if (!reads_replica_) workload_->last_primary_call = client_time();
   if (!is_served) {
     // Its own server may have been demoted or removed, so after the faults a client also tries the others.
-    if (members.size() > 1 && !workload_->run.lacks_late_operations && service.is_overdue(client_time()))
+    if (members.size() > 1 && !workload_->run.phases.is_service_excused() &&
+        service.is_overdue(client_time()))
       workload_->generator->perform(
           *this, members[(own + 1 + detour_count_++ % (members.size() - 1)) % members.size()]);
     return;
@@ -210,16 +214,16 @@ void WorkloadDriver::take_turn() {
 }
 
 bool WorkloadDriver::perform_if_needed(std::uint32_t node) {
-  ClusterRun& run = workload_->run;
-  is_removed_ = !run.needs.has(client_choices(), kNeedsOperation);
-  run.lacks_late_operations |= is_removed_ && run.phase() > ClusterRun::Phase::Driving;
+  RunParts& run = workload_->run;
+  is_removed_ = !run.style.needs.has(client_choices(), kNeedsOperation);
+  if (is_removed_ && run.phase() > Phase::Driving) run.phases.excuse_service();
   const bool is_ok = workload_->generator->perform(*this, node);
   is_removed_ = false;
   return is_ok;
 }
 
 void WorkloadDriver::probe_nodes() {
-  ClusterRun& run = workload_->run;
+  RunParts& run = workload_->run;
   const Duration limit = workload_->first_success_time();
   workload_->faults_ended = run.now();
   for (std::uint32_t node = 0;; pause(kProbePause)) {
@@ -227,11 +231,11 @@ void WorkloadDriver::probe_nodes() {
     const bool serves = workload_->serves_again;
     const bool is_late = run.now() > workload_->faults_ended + limit;
     if (is_late && !serves)
-      run.findings().violated(oracle::kRecovery,
-                              fmt::format("nothing was acknowledged within {} ms after the faults",
-                                          limit.ns / milliseconds(1).ns));
-    run.advance();
-    if ((serves || is_late) && run.phase() >= ClusterRun::Phase::Recovered) return;
+      run.record.fail({Obligation::Kind::Service},
+                      {std::string(oracle::kRecovery),
+                       fmt::format("nothing was acknowledged within {} ms after the faults", in_ms(limit))});
+    run.phases.advance();
+    if ((serves || is_late) && run.phase() >= Phase::Recovered) return;
   }
 }
 
@@ -239,7 +243,7 @@ void WorkloadDriver::make_final_reads() {
   // A client that has never been served, such as one with a wrong password, says nothing about the servers.
   if (!workload_->doubt().empty()) return;
   workload_->generator->finish(*this);
-  if (workload_->run.cluster.nodes) workload_->generator->measure(workload_->run.performance);
+  if (workload_->run.cluster.nodes) workload_->generator->measure(workload_->run.traffic.performance);
   workload_->is_complete = true;
 }
 
@@ -265,8 +269,8 @@ std::expected<Message, Connection::NoAnswer> WorkloadDriver::exchange(std::uint3
 
 std::expected<Message, Connection::NoAnswer> WorkloadDriver::exchange_message(std::uint32_t node,
                                                                               Message request) {
-  ClusterRun& run = workload_->run;
-  ++run.performance.operations;
+  RunParts& run = workload_->run;
+  ++run.traffic.performance.operations;
   const SimTime began = run.now();
   const std::string function = request.type;
   auto answer = ask(node, std::move(request), workload_->timeout);
@@ -274,7 +278,7 @@ std::expected<Message, Connection::NoAnswer> WorkloadDriver::exchange_message(st
   auto& reply = std::get<Message>(*answer);
   run.service.on_reply(name(), node, run.now());
   if (reply.type == "error") return std::move(reply);
-  run.performance.latencies[function].add(run.now() - began);
+  run.traffic.performance.latencies[function].add(run.now() - began);
   if (began >= workload_->faults_ended &&
       run.now() <= workload_->faults_ended + workload_->first_success_time())
     workload_->serves_again = true;
@@ -284,19 +288,19 @@ std::expected<Message, Connection::NoAnswer> WorkloadDriver::exchange_message(st
 std::expected<Message, Connection::NoAnswer> WorkloadDriver::exchange_line(const Message& request,
                                                                            std::string line) {
   const std::string operation = excerpt(line, 200);
-  ClusterRun& run = workload_->run;
+  RunParts& run = workload_->run;
   const std::string asked = run.cluster.properties.empty() ? "" : line;
   const auto reply =
       ask(run.cluster.server_count + driver_ - 1, ClientLine{std::move(line)}, workload_->timeout);
   if (!asked.empty())
-    run.told_calls.push_back(
+    run.traffic.told_calls.push_back(
         told_call(name(), asked, reply ? std::get<ClientLine>(*reply).text : "{}", run.now()));
   if (!reply) return std::unexpected(reply.error());
   const std::string& text = std::get<ClientLine>(*reply).text;
   auto answer = workload_->protocol.value().answer_of(request, text);
   if (answer) return std::move(*answer);
-  workload_->run.give_up(fmt::format("the client of {} is at fault: its answer to {} {}: {}", name(),
-                                     operation, answer.error(), excerpt(text, 300)));
+  workload_->run.record.give_up(fmt::format("the client of {} is at fault: its answer to {} {}: {}", name(),
+                                            operation, answer.error(), excerpt(text, 300)));
   return std::unexpected(NoAnswer{});
 }
 
@@ -324,17 +328,9 @@ void WorkloadDriver::end_operation(std::size_t call, Completion completion) {
   workload_->history.end(call, std::move(completion), client_time());
 }
 
-/// What follows the first colon names the clients and values, so it does not identify the failure.
-void WorkloadDriver::reject(const std::string& reason) {
-  std::string detail = reason;
-  // The generators know the servers as n0, n1 and so on.
-  if (const std::size_t at = reason.find(": n"); at != std::string::npos) {
-    const std::string node = reason.substr(at + 2, reason.find(' ', at + 2) - at - 2);
-    for (std::uint32_t i = 0; i < workload_->setup.servers.size(); ++i)
-      if (node == node_name(i)) detail.replace(at + 2, node.size(), workload_->setup.servers[i]);
-  }
-  if (workload_->protocol) detail.erase(std::min(detail.find("; --allow-silent-nodes"), detail.size()));
-  workload_->run.findings().violated(oracle::kAnswers, std::move(detail), reason.substr(0, reason.find(':')));
+void WorkloadDriver::reject(const Rejection& rejection) {
+  workload_->run.record.fail({Obligation::Kind::Service},
+                             violation_of_rejection(oracle::kAnswers, rejection));
 }
 
 }  // namespace pawl::sim::external

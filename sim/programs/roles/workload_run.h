@@ -12,22 +12,17 @@
 
 #include "sim/programs/clients/client_protocol.h"
 #include "sim/programs/roles/traffic.h"
-#include "sim/programs/run/phases.h"
+#include "sim/programs/run/run_parts.h"
 #include "sim/programs/workloads/workload.h"
 #include "sim/run/run.h"
 
 namespace pawl::sim::external {
 
-inline constexpr OracleRule kWritesVisibleRule{
-    "writes-visible", "Some time after the faults, reads show the acknowledged writes."};
-inline constexpr OracleRule kAvailabilityRule{"availability",
-                                              "At least the required share of the clients' calls succeeds."};
-
 /// What the drivers share.
 struct WorkloadRun {
   /// The cluster must have a workload. For client programs, draws the sizes of the run's values from
   /// `choices`.
-  WorkloadRun(ClusterRun& cluster_run, const PlainPlan& plan, Stream& choices);
+  WorkloadRun(RunParts& parts, const PlainPlan& plan, Stream& choices);
 
   /// The places in DriverWorkload::servers of those that belong to the cluster now. Not empty.
   std::vector<std::uint32_t> members() const;
@@ -36,14 +31,15 @@ struct WorkloadRun {
   /// Why the run proves nothing; empty if an operation has succeeded.
   std::string doubt() const;
   /// For nodes after the faults. A call that a restart has lost must leave time for another.
-  Duration first_success_time() const { return std::max(run.times().recovery, timeout * 2); }
-  /// Of what the checker does not see.
+  Duration first_success_time() const { return std::max(run.times.recovery, timeout * 2); }
+  /// Judges what the checker does not see.
   void judge(std::vector<Figure>& figures) const;
   /// If the checker rejects the history too, its counterexample explains more, so this comes after it.
   void judge_lost_data() const;
-  void complete(RunResult& result) const;
+  /// Adds the successes of the calls that the checker does not see.
+  void add_counts(std::vector<Count>& counts) const;
 
-  ClusterRun& run;
+  RunParts& run;
   const DriverWorkload& setup;
   std::unique_ptr<Workload> generator;
   OperationHistory history;
@@ -84,7 +80,7 @@ class WorkloadDriver : public Connection {
   SimTime client_time() const final { return workload_->run.now(); }
   std::size_t begin_operation(Operation operation) final;
   void end_operation(std::size_t call, Completion completion) final;
-  void reject(const std::string& reason) final;
+  void reject(const Rejection& rejection) final;
 
  protected:
   /// Sends the request to the host with this index, and waits for its answer.

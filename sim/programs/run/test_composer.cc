@@ -46,9 +46,9 @@ void TestComposer::draw(const std::vector<TestTemplate>& templates, Stream& choi
   anytime_.commands = commands_of(all, {TestKind::Anytime});
 }
 
-void TestComposer::enter(Stage stage) {
-  stage_ = stage;
-  if (stage != Stage::Last) return;
+void TestComposer::enter(Phase phase) {
+  phase_ = phase;
+  if (phase != Phase::Checking) return;
   const auto driver = std::ranges::find_if(running_, &TestCommand::is_driver);
   if (driver == running_.end()) return;
   cut_short_ = *driver;
@@ -80,7 +80,7 @@ const TestCommand* TestComposer::take_from(Lane& lane, std::uint32_t host, SimTi
 
 const TestCommand* TestComposer::take_next(std::uint32_t host, SimTime now) {
   const TestCommand* next = nullptr;
-  if (stage_ == Stage::Load) {
+  if (phase_ == Phase::Driving) {
     next = take_from(drivers_, host, now);
     if (next == nullptr) next = take_from(anytime_, host, now);
   } else if (const TestCommand* const only = running_.empty() ? awaited() : nullptr;
@@ -92,9 +92,8 @@ const TestCommand* TestComposer::take_next(std::uint32_t host, SimTime now) {
 }
 
 bool TestComposer::must_kill(const TestCommand& command) const {
-  if (stage_ == Stage::Last) return &command != last_;
-  return stage_ == Stage::Draining && command.is_driver() && last_ != nullptr &&
-         last_->kind == TestKind::Eventually;
+  if (phase_ >= Phase::Checking) return &command != last_;
+  return is_draining() && command.is_driver() && last_ != nullptr && last_->kind == TestKind::Eventually;
 }
 
 void TestComposer::on_end(const TestCommand& command, bool has_ended_by_itself) {
@@ -107,8 +106,8 @@ void TestComposer::on_end(const TestCommand& command, bool has_ended_by_itself) 
 }
 
 const TestCommand* TestComposer::awaited() const {
-  if (stage_ == Stage::Draining) return running_.empty() ? nullptr : running_.front();
-  return stage_ == Stage::First ? first_ : stage_ == Stage::Last ? last_ : nullptr;
+  if (is_draining()) return running_.empty() ? nullptr : running_.front();
+  return phase_ == Phase::Setup ? first_ : phase_ >= Phase::Checking ? last_ : nullptr;
 }
 
 std::string TestComposer::doubt(bool has_assertions) const {

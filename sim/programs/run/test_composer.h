@@ -12,17 +12,16 @@
 
 #include "sim/choice/stream.h"
 #include "sim/programs/containers/test_templates.h"
+#include "sim/programs/plan/phase.h"
 
 namespace pawl::sim::external {
 
 class TestComposer {
  public:
-  enum class Stage : std::uint8_t { Waiting, First, Load, Draining, Last };
-
   /// Both must outlive this. Without templates, it has nothing to do.
   void draw(const std::vector<TestTemplate>& templates, Stream& choices);
   bool is_used() const { return choices_ != nullptr; }
-  void enter(Stage stage);
+  void enter(Phase phase);
 
   /// A command that this host is to start now; null if there is none.
   const TestCommand* take_next(std::uint32_t host, SimTime now);
@@ -30,9 +29,9 @@ class TestComposer {
   /// If a fault has killed it, a command that runs only once starts again.
   void on_end(const TestCommand& command, bool has_ended_by_itself);
 
-  /// In Stage::Load, whether drivers will go on.
+  /// In Phase::Driving, whether drivers will go on.
   bool has_load() const { return !drivers_.commands.empty() || !running_.empty() || is_only_anytime_; }
-  /// A command for which the present stage waits; null if there is none.
+  /// A command for which the present phase waits; null if there is none.
   const TestCommand* awaited() const;
   /// Why the run proves nothing; empty if it does.
   std::string doubt(bool has_assertions) const;
@@ -47,10 +46,11 @@ class TestComposer {
 
   const TestCommand* draw_one(const char* label, const std::vector<const TestCommand*>& commands);
   const TestCommand* take_from(Lane& lane, std::uint32_t host, SimTime now);
+  bool is_draining() const { return phase_ > Phase::Driving && phase_ < Phase::Checking; }
   bool may_start(const TestCommand& command) const;
 
   Stream* choices_ = nullptr;
-  Stage stage_ = Stage::Waiting;
+  Phase phase_ = Phase::Starting;
   /// Each is null once it has ended, or if the template has none.
   const TestCommand* first_ = nullptr;
   const TestCommand* last_ = nullptr;

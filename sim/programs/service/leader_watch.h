@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace pawl::sim::external {
@@ -15,6 +16,11 @@ class LeaderWatch {
   void on_lead(const std::string& group, std::uint32_t server, bool is_after_start);
   /// It does not lead, whether or not it did.
   void on_resign(std::uint32_t server);
+
+  /// The server's hints say that it leads this term of its block. Returns the first server that said so.
+  std::uint32_t first_leader_of(const std::string& block, std::uint64_t term, std::uint32_t server) {
+    return leaders_by_term_.try_emplace({block, term}, server).first->second;
+  }
 
   /// At most one of each group.
   std::vector<std::uint32_t> leaders() const;
@@ -29,6 +35,7 @@ class LeaderWatch {
   };
 
   std::map<std::string, Latest> groups_;
+  std::map<std::pair<std::string, std::uint64_t>, std::uint32_t> leaders_by_term_;
   std::uint64_t failover_count_ = 0;
 };
 

@@ -6,8 +6,6 @@
 #include <array>
 #include <utility>
 
-#include "sim/oracle/campaign_counts.h"
-
 namespace pawl::sim::external {
 namespace {
 
@@ -35,8 +33,6 @@ bool is_conditional(std::string_view function) {
 }
 
 bool takes_lock(std::string_view function) { return function == "acquire" || function == "lock"; }
-
-std::int64_t in_ms(Duration duration) { return duration.ns / milliseconds(1).ns; }
 
 std::string last_error_text(const std::string& error) {
   return error.empty() ? "" : ", the last with " + error;
@@ -145,13 +141,11 @@ void ServiceWatch::end_faults(SimTime first_fault, SimTime now) {
   members_.end_faults(first_fault, now);
 }
 
-std::vector<Floor> ServiceWatch::call_counts() const {
-  std::vector<Floor> counts;
+void ServiceWatch::add_counts(std::vector<Count>& counts) const {
   for (const auto& [function, kind] : kinds_) {
-    counts.push_back(campaign_count(Counted::AnsweredCalls, function, kind.answered));
-    counts.push_back(campaign_count(Counted::UnansweredCalls, function, kind.unanswered));
+    counts.push_back({Counted::AnsweredCalls, function, kind.answered});
+    counts.push_back({Counted::UnansweredCalls, function, kind.unanswered});
   }
-  return counts;
 }
 
 void ServiceWatch::end_wait(Waits& waits, SimTime now) const {
@@ -237,7 +231,7 @@ std::optional<ServiceWatch::Failure> ServiceWatch::missing_success(SimTime now) 
   const auto absent = members_.absent(now - nanoseconds(time.ns / 4));
   if (!absent) return std::nullopt;
   return Failure{fmt::format("served none of {} calls in the {} ms after the faults{}, although it served "
-                             "before them; if it need not serve again, name it in `may_stay_passive`",
+                             "before them",
                              absent->failures, in_ms(time), last_error_text(absent->last_error)),
                  "a member does not serve again", absent->member};
 }
@@ -260,14 +254,14 @@ std::optional<ServiceWatch::Failure> ServiceWatch::missing_answer() const {
   return std::nullopt;
 }
 
-std::string ServiceWatch::doubt(const std::string& drivers, std::optional<SimTime> first_fault) const {
+std::string ServiceWatch::doubt(const std::string& drivers, SimTime first_fault) const {
   constexpr const char* kAdvice =
       "so the run proves nothing; give the driver's calls a timeout, and go on after it";
   if (!has_history()) {
     if (!last_reply_ || has_replied_again()) return {};
     return fmt::format("{} sent nothing after the last restart of a server, {}", drivers, kAdvice);
   }
-  if (first_fault && last_call_ < *first_fault)
+  if (first_fault != kSimNever && last_call_ < first_fault)
     return fmt::format("{} began no call after the first fault, {}", drivers, kAdvice);
   if (first_answer_ != kSimNever || open_calls_.empty()) return {};
   const OpenCall& call = open_calls_.begin()->second;

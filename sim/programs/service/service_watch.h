@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/oracle/floors.h"
+#include "sim/oracle/counts.h"
 #include "sim/programs/plan/waiting_times.h"
 #include "sim/programs/service/driver_history.h"
 #include "sim/programs/service/member_watch.h"
@@ -61,7 +61,7 @@ class ServiceWatch {
   std::optional<Failure> failure(SimTime now) const;
   /// Why the run proves nothing although there is no failure; empty if it does. `drivers` names those that
   /// were still running.
-  std::string doubt(const std::string& drivers, std::optional<SimTime> first_fault) const;
+  std::string doubt(const std::string& drivers, SimTime first_fault) const;
 
   /// The clock of the faults then stands still once the drivers have waited for a second, for at most `most`
   /// in all.
@@ -72,8 +72,8 @@ class ServiceWatch {
   Duration fault_time() const { return faults_end_ == kSimNever ? Duration{} : fault_time(faults_end_); }
   /// The part of fault_time() in which drivers waited for an answer.
   Duration unavailable_time() const { return waits().total - stopped_time(waits().beyond_patience); }
-  /// For each kind of call, how many were answered and how many were not.
-  std::vector<Floor> call_counts() const;
+  /// Adds for each kind of call how many were answered and how many were not.
+  void add_counts(std::vector<Count>& counts) const;
 
  private:
   /// The calls with one value of `f`.

@@ -2,16 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 
-#include <algorithm>
 #include "sim/base/strings.h"
-#include "sim/oracle/campaign_counts.h"
-#include "sim/oracle/fault_warnings.h"
+#include "sim/oracle/builtin.h"
 #include "sim/programs/host/host_machine.h"
-#include "sim/programs/system/property_results.h"
+#include "sim/programs/verdict/verdict.h"
 #include "sim/run/system_calls.h"
 
 namespace pawl::sim::external {
@@ -30,68 +29,8 @@ void copy_plain_files(const std::filesystem::path& from, const std::filesystem::
   }
 }
 
-/// Why a fault of this kind has nothing to strike; empty if it has.
-std::string_view obstacle_of(FaultKind kind, const ClusterRun& run) {
-  if (run.cluster.server_count == 1 && (kind == FaultKind::IsolateLeader || kind == FaultKind::OneWay))
-    return "it needs two servers";
-  const bool needs_hint =
-      run.cluster.nodes && (kind == FaultKind::IsolateLeader || kind == FaultKind::KillLeader);
-  return needs_hint && !run.leaders.has_seen_leader() ? "no node prints a hint that it leads" : "";
-}
-
-void add_fault_counts(const ClusterRun& run, std::vector<Floor>& floors) {
-  constexpr std::string_view kAtSite = "at a site";
-  const auto add_aimless = [&](std::string_view kind, std::string_view subject, std::string_view reason) {
-    floors.push_back(campaign_count(
-        Counted::AimlessFaults, fmt::format("{}: {} cannot strike, because {}", kind, subject, reason), 1));
-  };
-  // The world has a floor for each of its faults.
-  for (const Floor& floor : std::vector(floors)) {
-    for (int number = 0; number < kFaultKindCount; ++number) {
-      const auto kind = static_cast<FaultKind>(number);
-      if (floor.what != name_of(kind)) continue;
-      floors.push_back(campaign_count(Counted::Faults, floor.what, floor.is));
-      if (const auto obstacle = obstacle_of(kind, run); !obstacle.empty())
-        add_aimless(floor.what, floor.what, obstacle);
-    }
-  }
-  for (const SiteTable::Entry& entry : run.sites.table().entries())
-    if (entry.fault_count > 0) floors.push_back(campaign_count(Counted::Faults, kAtSite, entry.fault_count));
-  const auto is_of_disk = [](const SiteTable::Entry& entry) {
-    return entry.site.kind == FaultSite::Kind::Disk;
-  };
-  if (run.sites.watches_disks() && !run.sites.has_given() &&
-      std::ranges::none_of(run.sites.table().entries(), is_of_disk))
-    add_aimless(kAtSite, "faults at sites", "no program changes its disk");
-}
-
-void add_campaign_counts(const ClusterRun& run, std::vector<Floor>& floors) {
-  const auto add = [&](Counted what, std::string_view name, std::uint64_t count) {
-    if (count > 0) floors.push_back(campaign_count(what, name, count));
-  };
-  add_fault_counts(run, floors);
-  run.holds.add_counts(floors);
-  add(Counted::Runs, run.style.name(), run.style.is_drawn ? 1 : 0);
-  if (run.leaders.has_seen_leader())
-    floors.push_back(campaign_count(Counted::Failovers, "all", run.leaders.failover_count()));
-  for (std::size_t i = 0; i < run.hosts.size(); ++i) {
-    const HostSetup& setup = run.cluster.hosts[i];
-    const HostProgress& host = run.hosts[i];
-    if (!setup.is_tool) add(Counted::Faults, "by an action", host.actions_done);
-    if (setup.leader.is_set() && setup.index == 1 && run.style.kind != RunStyle::Kind::Calm)
-      floors.push_back(campaign_count(Counted::ShownLeaders, setup.name,
-                                      run.leaders.has_seen_leader_of(run.group_of(setup)) ? 1 : 0));
-    add(Counted::EndedCommands, "of " + setup.name, host.ended_commands);
-    add(Counted::UnfinishedDrivers, setup.name, host.was_cut_short && !run.is_only_judge(host) ? 1 : 0);
-    if (i < run.cluster.server_count)
-      floors.push_back(campaign_count(Counted::Restarts, "of " + setup.name, host.restart_count));
-  }
-  if (!run.was_setup_interrupted()) std::ranges::copy(run.service.call_counts(), std::back_inserter(floors));
-}
-
-}  // namespace
-
-void keep_files(const ClusterRun& run, const RunSettings& settings) {
+/// Saves each host's log, and the directory of each host that has power. Throws filesystem_error.
+void keep_files(const RunParts& run, const RunSettings& settings) {
   namespace fs = std::filesystem;
   const fs::path root =
       run.cluster.keep /
@@ -112,7 +51,63 @@ void keep_files(const ClusterRun& run, const RunSettings& settings) {
   }
 }
 
-void add_figures(const ClusterRun& run, std::span<const Story::Call> calls, std::vector<Figure>& figures) {
+void save_files(RunParts& run, const RunSettings& settings, bool keeps_files) {
+  try {
+    for (std::size_t i = 0; i < run.hosts.size(); ++i)
+      if (run.cluster.hosts[i].name == settings.core_host && run.hosts[i].machine != nullptr)
+        run.hosts[i].machine->write_core_files(core_prefix(run.host_options, settings.core_host));
+    if (keeps_files) keep_files(run, settings);
+  } catch (const CannotSimulate& error) {
+    run.record.give_up(error.what());
+  } catch (const std::filesystem::filesystem_error& error) {
+    run.record.give_up(fmt::format("--keep: {}: {}", error.path1().string(), error.code().message()));
+  }
+}
+
+/// Records the obligations that follow from the scenario, whatever its programs have done.
+void record_obligations(RunParts& run) {
+  using enum Observation::Type;
+  const Cluster& cluster = run.cluster;
+  const bool has_servers = !cluster.hosts.front().is_tool;
+  if (has_servers) run.record.add({Watched, {Obligation::Kind::Server}});
+  if (has_servers && run.record.findings().is_enabled(oracle::kRecovery))
+    run.record.add({Watched, {Obligation::Kind::Service}});
+  if (is_history_checked(run)) run.record.add({Required, {Obligation::Kind::History}});
+  for (const StatedProperty& property : cluster.properties)
+    run.record.add({Required, {Obligation::Kind::Property, property.name}});
+  for (const std::string& text : cluster.failing_lines) run.record.add({Watched, obligation_of_line(text)});
+}
+
+/// Adds what a run without a violation counts for its campaign.
+void add_campaign_counts(const RunParts& run, std::vector<Count>& counts) {
+  run.faults.add_counts(counts);
+  run.holds.add_counts(counts);
+  if (run.style.is_drawn) counts.push_back({Counted::Runs, std::string(run.style.name()), 1});
+  if (run.leaders.has_seen_leader()) counts.push_back({Counted::Failovers, "", run.leaders.failover_count()});
+  for (std::uint32_t i = 0; i < run.hosts.size(); ++i) {
+    const HostSetup& setup = run.cluster.hosts[i];
+    const HostState& host = run.hosts[i];
+    if (setup.leader.is_set() && setup.index == 1 && run.style.kind != RunStyle::Kind::Calm)
+      counts.push_back({Counted::ShownLeaders, setup.name,
+                        run.leaders.has_seen_leader_of(run.cluster.group_of(i)) ? 1U : 0U});
+    counts.push_back({Counted::EndedCommands, "of " + setup.name, host.ended_commands});
+    if (host.was_cut_short && !run.phases.is_only_judge(i))
+      counts.push_back({Counted::UnfinishedDrivers, setup.name, 1});
+    if (i < run.cluster.server_count)
+      counts.push_back({Counted::Restarts, "of " + setup.name, host.restart_count});
+  }
+  if (!run.faults.was_setup_interrupted()) run.service.add_counts(counts);
+  // In the other runs a lack of faults, or of service, is intended.
+  if (run.faults.has_given() || run.style.kind != RunStyle::Kind::Storm) return;
+  if (!run.cluster.has_faults) return counts.push_back({Counted::RunsWithoutFaults, "", 1});
+  counts.push_back({Counted::FaultMs, "", static_cast<std::uint64_t>(in_ms(run.service.fault_time()))});
+  counts.push_back(
+      {Counted::UnavailableMs, "", static_cast<std::uint64_t>(in_ms(run.service.unavailable_time()))});
+}
+
+}  // namespace
+
+void add_figures(const RunParts& run, std::span<const Story::Call> calls, std::vector<Figure>& figures) {
   const auto count_of = [&](CallEnd end) {
     return static_cast<std::uint64_t>(std::ranges::count(calls, end, &Story::Call::end));
   };
@@ -121,36 +116,46 @@ void add_figures(const ClusterRun& run, std::span<const Story::Call> calls, std:
                                  {"failed", count_of(CallEnd::Refused)},
                                  {"timed out", count_of(CallEnd::Unknown)}});
   if (!run.cluster.nodes)
-    figures.insert(figures.end(),
-                   {{"connections", run.connection_count}, {"bytes to drivers", run.bytes_to_drivers}});
+    figures.insert(figures.end(), {{"connections", run.traffic.connection_count},
+                                   {"bytes to drivers", run.traffic.bytes_to_drivers}});
   figures.push_back({kSystemCallsFigure, 0});
-  for (const HostProgress& host : run.hosts) figures.back().value += host.call_count;
+  for (const HostState& host : run.hosts) figures.back().value += host.call_count;
 }
 
-void complete_result(const ClusterRun& run, RunResult& result) {
-  result.performance = run.performance;
-  if (run.was_setup_interrupted()) result.floors.clear();
-  for (const SiteTable::Entry& entry : run.sites.table().entries())
-    result.floors.push_back(site_count(entry.site.id, entry.fault_count));
-  if (result.violation) {
-    add_property_counts(run, result);
-    if (!run.sites.strikes().explain(*result.violation)) run.losses.explain(*result.violation);
-    return;
+bool is_history_checked(const RunParts& run) {
+  const Findings& findings = run.record.findings();
+  return !run.cluster.model.empty() && !run.faults.was_setup_interrupted() &&
+         findings.is_enabled(kValidHistoryRule.name) && findings.is_enabled(kLinearizableRule.name);
+}
+
+void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool has_own_choices,
+                     RunResult& result) {
+  RunParts& run = *plan.run;
+  save_files(run, settings,
+             has_own_choices && !run.cluster.keep.empty() && !settings.stop_before_event && !settings.branch);
+  record_obligations(run);
+  if (!result.violation) run.phases.record_gaps();
+  run.holds.record(run.cluster, plan.workload ? plan.workload->history.told() : run.traffic.history.calls(),
+                   result.violation, run.record);
+  RunEvents events = run.record.events();
+  events.known_failures = run.cluster.known_failures;
+  events.end = {result.violation, result.unknown, events.end.unsupported, run.phase() == Phase::Done,
+                run.faults.was_setup_interrupted()};
+  Verdict verdict = verdict_of(events);
+  result.violation = std::move(verdict.violation);
+  result.unknown = single_line(verdict.unknown);
+  result.is_unsupported = verdict.is_unsupported;
+  result.performance = run.traffic.performance;
+  if (events.end.was_setup_interrupted) result.floors.clear();
+  std::ranges::move(verdict.counts, std::back_inserter(result.counts));
+  for (const SiteTable::Entry& entry : run.faults.sites().entries()) {
+    result.counts.push_back({Counted::SiteFaults, site_id_text(entry.site.id), entry.fault_count});
+    if (settings.lists_sites) result.sites.push_back(entry.site);
   }
-  if (result.unknown.empty()) result.unknown = single_line(run.doubt());
-  add_property_counts(run, result);
-  add_campaign_counts(run, result.floors);
-  // In these runs the lack of faults, or of service, is intended.
-  if (run.sites.has_given() || run.style.kind != RunStyle::Kind::Storm) return;
-  for (const Floor& count :
-       fault_counts({run.cluster.has_faults, run.service.fault_time(), run.service.unavailable_time()}))
-    result.floors.push_back(count);
-}
-
-void write_core_files(const ClusterRun& run, const std::string& host) {
-  for (std::size_t i = 0; i < run.hosts.size(); ++i)
-    if (run.cluster.hosts[i].name == host && run.hosts[i].machine != nullptr)
-      run.hosts[i].machine->write_core_files(core_prefix(run.host_options, host));
+  result.kills_by_site = run.faults.kills_by_site();
+  if (result.violation) return;
+  add_campaign_counts(run, result.counts);
+  if (plan.workload) plan.workload->add_counts(result.counts);
 }
 
 }  // namespace pawl::sim::external

@@ -1,22 +1,20 @@
 #pragma once
-// What is taken from the hosts at the end of a run.
+// Turns the record of a run that has ended into its result, and saves what its hosts have left.
 
 #include <span>
-#include <string>
-
 #include <vector>
-#include "sim/programs/run/phases.h"
-#include "sim/run/run.h"
+
+#include "sim/programs/system/program_plan.h"
 
 namespace pawl::sim::external {
 
-/// The calls with each outcome, the connections and the system calls.
-void add_figures(const ClusterRun& run, std::span<const Story::Call> calls, std::vector<Figure>& figures);
-/// Adds what only the hosts know.
-void complete_result(const ClusterRun& run, RunResult& result);
-/// Saves each host's log, and the directory of each host that has power. Throws filesystem_error.
-void keep_files(const ClusterRun& run, const RunSettings& settings);
-/// Of the processes of the host with this name, if there is one. Throws CannotSimulate.
-void write_core_files(const ClusterRun& run, const std::string& host);
+/// Adds the calls with each outcome, the connections and the system calls.
+void add_figures(const RunParts& run, std::span<const Story::Call> calls, std::vector<Figure>& figures);
+/// Whether the checker is to judge a history of this run.
+bool is_history_checked(const RunParts& run);
+/// Replaces the world's verdict by that of the run. A run of a seed, with `has_own_choices`, also saves its
+/// files for --keep.
+void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool has_own_choices,
+                     RunResult& result);
 
 }  // namespace pawl::sim::external

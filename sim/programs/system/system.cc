@@ -13,54 +13,43 @@
 #include "sim/evidence/stacks.h"
 #include "sim/isolation/second_attempt.h"
 #include "sim/programs/host/cpu_pin.h"
+#include "sim/programs/maelstrom/services.h"
 #include "sim/programs/roles/role.h"
 #include "sim/programs/roles/workload_run.h"
-#include "sim/programs/run/server_guide.h"
-#include "sim/programs/system/own_limits.h"
+#include "sim/programs/system/program_plan.h"
 #include "sim/programs/system/run_results.h"
-#include "sim/run/coverage_report.h"
 #include "sim/run/plain_system.h"
-#include "sim/run/system_calls.h"
 #include "sim/run/world.h"
-#include "sim/scenario/aims.h"
 
 namespace pawl::sim::external {
 namespace {
 
-/// The world's own deadlines must not pass before those of the run, which can say more.
-constexpr Duration kNoLimit = seconds(1'000'000);
 constexpr std::array kExternalRules{kAssertionRule,      kExitStatusRule,    kAvailabilityRule,
                                     kElectionSafetyRule, kWritesVisibleRule, kPropertyRule};
 
-struct ProgramPlan : PlainPlan {
-  ClusterRun* run = nullptr;
-  /// Null if the drivers have none.
-  WorkloadRun* workload = nullptr;
-};
-
 /// The simulator would report the exception as a crash of the system, so the runner must know better.
 template <class Action>
-auto guarded(ClusterRun& run, const Action& action) {
+auto guarded(RunParts& run, const Action& action) {
   try {
     return action();
   } catch (const CannotSimulate& error) {
-    run.unsupported = error.what();
+    run.record.give_up(error.what());
     throw;
   } catch (const std::bad_alloc&) {
-    run.unsupported = kOutOfMemory;
+    run.record.give_up(std::string(kOutOfMemory));
     throw;
   }
 }
 
-/// Turns the simulator's inputs and effects into a ClusterHost's. A template, because the system is
+/// Turns the simulator's inputs and effects into a Role's. A template, because the system is
 /// incomplete.
 template <class S>
 class HostAdapter {
  public:
   HostAdapter(const Boot<S>& boot, Stream& choices)
-      : run_(boot.plan.run), host_(guarded(*run_, [&] {
-          return std::make_unique<ClusterHost>(*run_, static_cast<std::uint32_t>(boot.host.value - 1),
-                                               boot.life, boot.image, choices);
+      : run_(boot.plan.run.get()), host_(guarded(*run_, [&] {
+          return make_role(
+              {*run_, static_cast<std::uint32_t>(boot.host.value - 1), boot.life, boot.image, choices});
         })) {}
 
   Effects<S> step(Now now, std::vector<Input<S>> inputs, Choices&) {
@@ -74,7 +63,7 @@ class HostAdapter {
       for (Input<S>& input : inputs) take(input, now);
       return host_->step(now);
     });
-    run_->advance();
+    run_->phases.advance();
     for (auto& [to, traffic] : std::exchange(last_step_.sent, {}))
       effects.send.push_back({to, std::move(traffic)});
     for (auto& [request, traffic] : std::exchange(last_step_.answers, {}))
@@ -93,7 +82,7 @@ class HostAdapter {
   bool leads() const { return host_->leads(); }
   const Cluster& cluster() const { return run_->cluster; }
   /// Without its traffic and its write.
-  const ClusterStep& last_step() const { return last_step_; }
+  const RoleStep& last_step() const { return last_step_; }
 
  private:
   void take(Input<S>& input, Now now) {
@@ -116,22 +105,25 @@ class HostAdapter {
     leave.has_disk_recovered ? host_->fail_syncs() : host_->host().machine().fail_disk();
   }
 
-  ClusterRun* run_;
-  std::unique_ptr<ClusterHost> host_;
+  RunParts* run_;
+  std::unique_ptr<Role> host_;
   bool is_new_ = true;
-  ClusterStep last_step_;
+  RoleStep last_step_;
 };
 
 struct ProgramHistory {
-  ProgramHistory(const ProgramPlan& plan, Findings& findings) : run(*plan.run), workload(plan.workload) {
-    plan.run->report_to(findings);
+  ProgramHistory(const ProgramPlan& plan, Findings& findings)
+      : run(*plan.run), workload(plan.workload.get()) {
+    plan.run->record.report_to(findings);
   }
-  std::string checker_model() const { return run.was_setup_interrupted() ? "" : run.cluster.model; }
-  std::string to_edn() const { return workload != nullptr ? workload->history.to_edn() : run.history.text(); }
+  std::string checker_model() const { return run.faults.was_setup_interrupted() ? "" : run.cluster.model; }
+  std::string to_edn() const {
+    return workload != nullptr ? workload->history.to_edn() : run.traffic.history.text();
+  }
   std::vector<Story::Call> calls() const {
-    return workload != nullptr ? workload->history.told() : run.history.calls();
+    return workload != nullptr ? workload->history.told() : run.traffic.history.calls();
   }
-  const ClusterRun& run;
+  const RunParts& run;
   const WorkloadRun* workload;
 };
 
@@ -157,7 +149,10 @@ struct ProgramSystem : PlainSystem<ProgramSystem> {
   // Hosts
 
   static Node boot(const Boot<ProgramSystem>& boot, Choices& choices);
-  static Image first_folder(const Plan& plan) { return plan.run->next_first_disk(); }
+  /// The world asks once for each host, in their order.
+  static Image first_folder(const Plan& plan) {
+    return plan.run->cluster.first_disks.at(plan.first_disk_count++);
+  }
   static Standing standing(const Node& node);
   static Digest fingerprint(const Node& node);
   /// The final reads check what the programs hold.
@@ -188,23 +183,19 @@ struct ProgramSystem : PlainSystem<ProgramSystem> {
 
   // Phases and verdicts
 
-  static bool is_ready_for_faults(const Plan& plan) { return plan.run->now() >= plan.run->faults_begin(); }
+  static bool is_ready_for_faults(const Plan& plan) { return plan.run->now() >= plan.run->faults.begin(); }
   static bool takes_news_for_hosts(const Plan& plan) {
-    return plan.run->take_news() && !plan.run->cluster.nodes;
+    return plan.run->phases.take_news() && !plan.run->cluster.nodes;
   }
-  static bool have_clients_ended(const Plan& plan) { return plan.run->has_nothing_to_drive(); }
-  static void on_end_of_faults(const Plan& plan, const std::vector<Occurrence>& faults) {
-    if (!faults.empty()) plan.run->first_fault = faults.front().began;
-  }
+  static bool have_clients_ended(const Plan& plan) { return plan.run->phases.has_nothing_to_drive(); }
   static std::function<void(Session&)> script(const ClientPlan&);
   static void probe(Session& session);
   static void read_all(Session& session);
   static std::span<const OracleRule> rules() { return kExternalRules; }
   static std::string judge(const History& history, const Oracles&, const Plan&, Findings&,
                            std::vector<Figure>& figures);
-  static void judge_after_checker(const Plan& plan, Findings&) {
-    if (plan.workload != nullptr) plan.workload->judge_lost_data();
-  }
+  static void judge_after_checker(const Plan& plan, Findings& findings);
+  static auto name_processes(const Plan& plan) { return plan.workload ? with_client_names : nullptr; }
 
   // The trace and the timeline
 
@@ -265,8 +256,9 @@ bool answers_a_client(const ProgramSystem::Node& node, const Effects<ProgramSyst
 
 std::span<const AimRule<ProgramSystem>> ProgramSystem::aims() {
   static constexpr std::array<AimRule<ProgramSystem>, 2> kAims{{
-      {"reply", answers_a_client},
-      {"sync", [](const Node&, const Effects<ProgramSystem>& effects) { return effects.write.has_value(); }},
+      {kProgramAims[0], answers_a_client},
+      {kProgramAims[1],
+       [](const Node&, const Effects<ProgramSystem>& effects) { return effects.write.has_value(); }},
   }};
   return kAims;
 }
@@ -279,12 +271,12 @@ class ProgramSession final : public PlainSession<ProgramSystem>, public Workload
   void pause(Duration duration) override { sleep(duration); }
 
   /// Only a host's step or a client lets the run advance, and nodes may take no more steps.
-  void await(ClusterRun::Phase phase) {
-    ClusterRun& cluster_run = *run().run;
-    if (cluster_run.cluster.nodes) cluster_run.advance();
-    while (cluster_run.phase() < phase) {
-      sleep(cluster_run.time_to_next_look());
-      if (cluster_run.phase() == ClusterRun::Phase::Finishing) cluster_run.advance();
+  void await(Phase phase) {
+    RunParts& parts = *run().run;
+    if (parts.cluster.nodes) parts.phases.advance();
+    while (parts.phase() < phase) {
+      sleep(parts.phases.time_to_next_look());
+      if (parts.phase() == Phase::Finishing) parts.phases.advance();
     }
   }
 
@@ -299,7 +291,7 @@ class ProgramSession final : public PlainSession<ProgramSystem>, public Workload
 
 std::function<void(ProgramSession&)> ProgramSystem::script(const ClientPlan&) {
   return [](Session& session) {
-    const ClusterRun& run = *session.run().run;
+    const RunParts& run = *session.run().run;
     WorkloadRun& workload = *session.run().workload;
     session.join(workload, session.number());
     if (run.cluster.nodes) {
@@ -308,64 +300,67 @@ std::function<void(ProgramSession&)> ProgramSystem::script(const ClientPlan&) {
         session.perform_if_needed(session.number() % run.cluster.server_count);
       return;
     }
-    session.await(ClusterRun::Phase::Driving);
-    while (session.goes_on() && !run.was_setup_interrupted()) session.take_turn();
+    session.await(Phase::Driving);
+    while (session.goes_on() && !run.faults.was_setup_interrupted()) session.take_turn();
   };
 }
 
 void ProgramSystem::probe(Session& session) {
-  ClusterRun& run = *session.run().run;
-  run.begin_recovery();
-  if (!run.cluster.nodes) return session.await(ClusterRun::Phase::Recovered);
+  RunParts& run = *session.run().run;
+  run.phases.begin_recovery();
+  if (!run.cluster.nodes) return session.await(Phase::Recovered);
   session.join(*session.run().workload, session.number());
   session.probe_nodes();
 }
 
 void ProgramSystem::read_all(Session& session) {
-  if (WorkloadRun* const workload = session.run().workload) {
+  if (WorkloadRun* const workload = session.run().workload.get()) {
     session.join(*workload, workload->protocol ? workload->setup.first_driver : session.number());
     session.make_final_reads();
   }
-  session.run().run->end_drivers();
-  session.await(ClusterRun::Phase::Done);
+  session.run().run->phases.end_drivers();
+  session.await(Phase::Done);
 }
 
-std::string ProgramSystem::judge(const History& history, const Oracles&, const Plan&, Findings&,
+/// The run records what it cannot judge, so this returns no reason.
+std::string ProgramSystem::judge(const History& history, const Oracles&, const Plan& plan, Findings&,
                                  std::vector<Figure>& figures) {
-  const ClusterRun& run = history.run;
-  add_figures(run, history.calls(), figures);
-  if (run.was_setup_interrupted()) return {};
-  if (history.workload != nullptr) {
-    history.workload->judge(figures);
-    if (std::string doubt = history.workload->doubt(); !doubt.empty()) return doubt;
+  add_figures(history.run, history.calls(), figures);
+  if (plan.workload && !plan.run->faults.was_setup_interrupted()) plan.workload->judge(figures);
+  return {};
+}
+
+void ProgramSystem::judge_after_checker(const Plan& plan, Findings& findings) {
+  if (plan.workload) plan.workload->judge_lost_data();
+  if (findings.is_clean() && is_history_checked(*plan.run))
+    plan.run->record.add({Observation::Type::Met, {Obligation::Kind::History}});
+}
+
+/// Tells a fault that is not the world's, together with its end.
+void tell_fault(Trace& trace, HostId host, SimTime at, Duration lasts, std::string_view name,
+                const std::string& line, std::string detail) {
+  // The world counts its faults from 0.
+  constexpr std::uint64_t kFaultNumber = UINT64_MAX;
+  trace.line(at, host, line);
+  Story* const story = trace.story();
+  if (story == nullptr) return;
+  story->fault_began(at, kFaultNumber, number_of(host), name);
+  story->fault_explained(kFaultNumber, std::move(detail), {});
+  story->fault_ended(at + lasts, kFaultNumber);
+}
+
+void tell_faults(Trace& trace, SimTime at, HostId id, const RoleStep& step) {
+  const std::string host = host_name(trace.host_names(), id);
+  for (const Hold& hold : step.holds) {
+    const std::string text = hold_text(hold);
+    tell_fault(trace, id, SimTime{hold.at}, nanoseconds(hold.length), kHoldFaultName,
+               fmt::format("HOLD {} at {}", text, code_place_text(hold.name.place)), text);
   }
-  if (run.cluster.driver_count == 0 || run.service.has_replied()) return {};
-  return fmt::format("no server answered a driver, so the run proves nothing; {} is the first server{}{}",
-                     run.cluster.hosts.front().name, run.hosts.front().last_words(),
-                     run.hosts.front().gaps.text());
-}
-
-/// The nemesis counts its faults from 0, and the others are told whole.
-constexpr std::uint64_t kFaultNumber = UINT64_MAX;
-
-void tell_stop_by_action(Trace& trace, SimTime at, HostId host) {
-  trace.line(at, host, "FAULT stop by an action");
-  Story* const story = trace.story();
-  if (story == nullptr) return;
-  story->fault_began(at, kFaultNumber, number_of(host), "stop");
-  story->fault_explained(kFaultNumber, fmt::format("{}, by an action", host_name(trace.host_names(), host)),
-                         {});
-  story->fault_ended(at, kFaultNumber);
-}
-
-void tell_site_fault(Trace& trace, SimTime at, HostId host, const SiteHit& hit) {
-  trace.line(at, host, fmt::format("gets {} {}", hit.name, hit.place));
-  Story* const story = trace.story();
-  if (story == nullptr) return;
-  story->fault_began(at, kFaultNumber, number_of(host), name_of(hit.kind));
-  story->fault_explained(kFaultNumber, fmt::format("{}, {}", host_name(trace.host_names(), host), hit.place),
-                         {});
-  story->fault_ended(at + hit.lasts, kFaultNumber);
+  for (const SiteHit& hit : step.site_faults)
+    tell_fault(trace, id, at, hit.lasts, name_of(hit.kind), fmt::format("gets {} {}", hit.name, hit.place),
+               host + ", " + hit.place);
+  if (step.is_stopped_by_action)
+    tell_fault(trace, id, at, {}, "stop", "FAULT stop by an action", host + ", by an action");
 }
 
 void ProgramSystem::tell_step(Trace& trace, SimTime at, HostId id, const Node& node,
@@ -386,88 +381,9 @@ void ProgramSystem::tell_step(Trace& trace, SimTime at, HostId id, const Node& n
   if (trace.story() != nullptr && (!step.is_idle || effects.count() > 0 || !step.notes.empty() ||
                                    trace.story()->wants_log(number_of(id))))
     trace.story()->stepped(at, number_of(id), trace.events(), std::move(told));
-  for (const Hold& hold : node.last_step().holds) tell_hold(trace, id, hold);
-  for (const SiteHit& hit : node.last_step().site_faults) tell_site_fault(trace, at, id, hit);
-  if (node.last_step().is_stopped_by_action) tell_stop_by_action(trace, at, id);
+  if (trace.is_told()) tell_faults(trace, at, id, node.last_step());
   for (const std::string& line : step.details) trace.line(at, id, single_line(line));
   for (const std::string& note : step.notes) trace.tell(at, id, [&] { return single_line(note); });
-}
-
-/// Choices that a seed almost never leaves at 0, each of which halves some time. `full_length` halves only
-/// that of the faults, for runs that cannot be cut because only their final reads show the violation.
-void let_minimiser_shorten(RunPlan& plan, const Needs& needs, Stream& choices) {
-  constexpr int kHalvingsMax = 6;
-  const auto halve = [](Range& ms) { ms = {(ms.min + 1) / 2, (ms.max + 1) / 2}; };
-  for (int i = 0; i < kHalvingsMax; ++i) {
-    if (!needs.has(choices, kNeedsWarmup)) plan.span.warmup.ns /= 2;
-    if (needs.has(choices, kNeedsTime)) continue;
-    plan.span.faults.ns /= 2;
-    for (FaultPlan& fault : plan.faults) {
-      halve(fault.every_ms);
-      halve(fault.lasts_ms);
-    }
-  }
-  if (needs.are_listed()) {
-    plan.expect.faults_min = 0;
-    plan.expect.floors.clear();
-  }
-  for (int i = 0; i < 3; ++i) {
-    if (choices.chance("full_length", 999'999)) continue;
-    plan.span.faults.ns /= 2;
-    plan.expect.faults_min = 0;
-    plan.expect.floors.clear();
-  }
-}
-
-std::vector<std::string_view> program_aims() {
-  std::vector<std::string_view> aims = aim_names<ProgramSystem>();
-  aims.insert(aims.end(), {kSiteAim, kRequestAim});
-  return aims;
-}
-
-std::vector<Aim> only_aim(std::string_view name) {
-  const std::vector<std::string_view> names = program_aims();
-  return {static_cast<Aim>(kAimFirst + (std::ranges::find(names, name) - names.begin()))};
-}
-
-/// The restarts of a database take most of a storm's time, and hide what a fault at one request would show.
-void leave_some_storms_to_requests(ProgramPlan& plan, Stream& choices) {
-  constexpr std::uint64_t kSharePpm = 400'000;
-  const auto is_other = [](const FaultPlan& fault) { return fault.aims != only_aim(kRequestAim); };
-  if (plan.run->style.is_paced && plan.run->cluster.has_several_blocks() &&
-      !std::ranges::all_of(plan.faults, is_other) && choices.chance("run.only_requests", kSharePpm))
-    std::erase_if(plan.faults, is_other);
-}
-
-/// The world's nemesis strikes between steps, so the faults that aim at sites go to the run's own.
-void hand_over_site_faults(ProgramPlan& plan, const ChoiceList* list, Stream& choices) {
-  SiteNemesis& sites = plan.run->sites;
-  leave_some_storms_to_requests(plan, choices);
-  if (list != nullptr && list->streams.contains(kSiteFaultStream) &&
-      list->streams.at(kSiteFaultStream).contains({kOnlyNamedFaults, 0}) &&
-      choices.choose_at(kOnlyNamedFaults, 0, 2, 0) == 1)
-    plan.faults.clear();
-  for (FaultPlan& fault : plan.faults) {
-    for (const std::string_view aim : {kSiteAim, kRequestAim})
-      if (fault.aims == only_aim(aim)) sites.add_aimed(fault, aim, plan.run->cluster.mix.spared);
-    for (const std::string_view aim : {kSiteAim, kRequestAim}) std::erase(fault.aims, only_aim(aim).front());
-  }
-  std::erase_if(plan.faults, [](const FaultPlan& fault) { return fault.aims.empty(); });
-  sites.draw_from(choices, list);
-  if (!sites.has_given_faults()) return;
-  // Such a run may end early.
-  plan.expect.faults_min = 0;
-  plan.expect.floors.clear();
-}
-
-/// Gives each client program a client of the simulator, which only uses a pipe.
-void add_client_drivers(ProgramPlan& plan, const DriverWorkload& workload) {
-  // The first group is empty, so that each client has the number of its host.
-  plan.clients.resize(2);
-  plan.clients[0].count = 0;
-  plan.clients[0].places = workload.first_driver;
-  plan.clients[1].count = workload.driver_count;
-  plan.network.client_delay_us = Range{1, 1};
 }
 
 /// What one run leaves to the next on the same thread. It only saves time.
@@ -476,149 +392,32 @@ struct RunnerState {
   std::map<std::string, SpareDirectory> directories;
 };
 
-/// One run, from its plan to its result.
-class ProgramRun {
- public:
-  /// The last two are as in RunHolds::Source.
-  ProgramRun(const PlainScenario& scenario, const Cluster& cluster, const RunSettings& settings,
-             RunnerState& state, Coverage* coverage, const RunHolds::Script* script)
-      : scenario_(scenario),
-        cluster_(&cluster),
-        settings_(settings),
-        state_(state),
-        coverage_(coverage),
-        script_(script) {}
-
-  /// After perform().
-  const RunHolds& holds() const { return run_->holds; }
-
-  RunResult perform() {
-    const bool is_own_run = settings_.choices == nullptr && !settings_.stop_before_event && !settings_.branch;
-    if (settings_.choices == nullptr) settings_.choices = scenario_.choices();
-    const CpuPin pin;
-    World<ProgramSystem> world([&](Stream& choices) { return draw_plan(choices); }, settings_, state_.stacks);
-    RunResult result = world.run();
-    if (workload_) workload_->complete(result);
-    complete_result(*run_, result);
-    if (result.violation)
-      run_->holds.explain(*cluster_, workload_ ? workload_->history.told() : run_->history.calls(),
-                          *result.violation);
-    if (settings_.lists_sites) {
-      for (const SiteTable::Entry& entry : run_->sites.table().entries()) result.sites.push_back(entry.site);
-      result.kills_by_site = run_->sites.kills_by_site();
-    }
-    try {
-      write_core_files(*run_, settings_.core_host);
-      if (is_own_run && !cluster_->keep.empty()) keep_files(*run_, settings_);
-    } catch (const CannotSimulate& error) {
-      run_->unsupported = error.what();
-    } catch (const std::filesystem::filesystem_error& error) {
-      run_->unsupported = fmt::format("--keep: {}: {}", error.path1().string(), error.code().message());
-    }
-    if (result.violation) run_->give_up(own_limit_behind(*run_, *result.violation));
-    if (run_->unsupported.empty()) return result;
-    // The run has no verdict, whatever it has found.
-    result.violation.reset();
-    result.unknown = single_line(run_->unsupported);
-    result.is_unsupported = true;
-    return result;
-  }
-
- private:
-  ProgramPlan draw_plan(Stream& choices) {
-    ProgramPlan plan{scenario_.draw(choices)};
-    // The runs of a seed with faults at given sites must all pass the same sites.
-    const bool has_given_sites = cluster_->site_faults || !settings_.at_site.empty();
-    const RunStyle style = has_given_sites ? RunStyle{} : draw_style(*cluster_, plan, choices);
-    const Needs needs(choices);
-    let_minimiser_shorten(plan, needs, choices);
-    if (cluster_->nodes || (style.kind == RunStyle::Kind::Calm && cluster_->workload)) {
-      own_cluster_ = cluster_->nodes ? with_nodes(*cluster_, plan.hosts) : with_more_clients(*cluster_);
-      cluster_ = &own_cluster_;
-    }
-    const Cluster& cluster = *cluster_;
-    plan.run = &begin_run(plan, style, choices);
-    run_->holds.draw({cluster, settings_.seed, settings_.choices, coverage_, script_, has_given_sites},
-                     choices);
-    run_->host_options.busy_loops = run_->holds.busy_loops();
-    run_->needs = needs;
-    run_->composer.draw(cluster.test_templates, choices);
-    if (style.is_paced) plan.span.faults = run_->pace(plan.span.faults);
-    plan.hosts = static_cast<std::uint32_t>(cluster.hosts.size());
-    plan.spared_hosts = plan.hosts - cluster.server_count;
-    plan.client_hosts = cluster.driver_count;
-    // The warm-up of servers begins only once they are ready.
-    if (!cluster.nodes) plan.span.warmup = kNoLimit;
-    plan.span.converge = std::max(plan.span.converge, run_->times().recovery);
-    plan.span.recover = plan.span.final_reads = kNoLimit;
-    for (FaultPlan& fault : plan.faults)
-      for (std::uint32_t index = 0; index < plan.hosts; ++index)
-        if (std::ranges::count(fault.host_names, cluster.hosts[index].name) > 0)
-          fault.hosts.push_back(index + 1);
-    hand_over_site_faults(plan, settings_.choices, choices);
-    if (!cluster.nodes) guide_ = std::make_unique<ServerGuide>(*run_);
-    for (FaultPlan& fault : plan.faults) fault.guide = guide_.get();
-    if (!cluster.workload) return plan;
-    workload_ = std::make_unique<WorkloadRun>(*run_, plan, choices);
-    plan.workload = workload_.get();
-    if (!cluster.nodes) add_client_drivers(plan, *cluster.workload);
-    // Each key and each silent node has a deadline of its own, and there may be many.
-    if (cluster.nodes && !cluster.workload->kind->reads_every_key() &&
-        plan.knob(kSilentNodesKnob.name) == 0 && cluster.passive_members.empty())
-      plan.span.final_reads = run_->times().final_reads();
-    return plan;
-  }
-
-  ClusterRun& begin_run(const PlainPlan& plan, const RunStyle& style, Stream& choices) {
-    const WaitingTimes times{plan.span.recover,
-                             cluster_->workload ? cluster_->workload->final_timeout : std::nullopt,
-                             style.outage};
-    run_ = std::make_unique<ClusterRun>(
-        *cluster_, style,
-        plan_actions(cluster_->actions, plan.span.faults, style.kind == RunStyle::Kind::Storm, choices),
-        times, plan.span.warmup);
-    run_->stalls =
-        style.stalls.value_or(StallRate{static_cast<std::uint64_t>(plan.knob(kStallKnob.name)) * 1'000});
-    run_->host_options = {
-        .core_directory = settings_.core_directory,
-        .segment_size = static_cast<std::uint64_t>(cluster_->nodes ? kSegmentSizeKnob.otherwise
-                                                                   : plan.knob(kSegmentSizeKnob.name)),
-        .keeps_log = !cluster_->keep.empty(),
-        .lists_calls = asks_for_system_calls(settings_),
-        .spare_directories = &state_.directories};
-    if (cluster_->site_faults) run_->sites.set_given(*cluster_->site_faults);
-    if (!settings_.at_site.empty()) run_->sites.set_given(parse_site_faults(settings_.at_site).value());
-    if (settings_.lists_sites) run_->sites.name_functions();
-    if (settings_.trace || settings_.story != nullptr) run_->conversations.label_segments();
-    return *run_;
-  }
-
-  const PlainScenario& scenario_;
-  const Cluster* cluster_;
-  RunSettings settings_;
-  RunnerState& state_;
-  Coverage* coverage_;
-  const RunHolds::Script* script_;
-  /// If this run has hosts of its own.
-  Cluster own_cluster_;
-  std::unique_ptr<ClusterRun> run_;
-  std::unique_ptr<ServerGuide> guide_;
-  std::unique_ptr<WorkloadRun> workload_;
-};
+/// Makes one run, and leaves its parts in `plan`.
+RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan& plan) {
+  const CpuPin pin;
+  World<ProgramSystem> world([&](Stream& choices) { return plan = draw_plan(source, choices); },
+                             source.settings, stacks);
+  RunResult result = world.run();
+  // The hosts must still have their power for this.
+  complete_result(plan, source.settings, source.settings.choices == source.scenario.choices(), result);
+  return result;
+}
 
 /// A program that reads its own code can see breakpoints. So a run that has set any is made again if it fails
 /// or leaves core files, with the same holds but with debug registers instead. Only that attempt counts.
-RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, const RunSettings& settings,
+RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, RunSettings settings,
                        RunnerState& state, Coverage* coverage) {
+  const bool is_trial = settings.choices != nullptr && settings.story == nullptr && !settings.trace;
+  if (settings.choices == nullptr) settings.choices = scenario.choices();
   RunHolds::Script script;
   {
-    ProgramRun first(scenario, cluster, settings, state, coverage, nullptr);
-    RunResult result = first.perform();
-    if (!first.holds().has_changed_code()) return result;
-    script = first.holds().script();
+    ProgramPlan first;
+    RunResult result =
+        perform({scenario, cluster, settings, state.directories, coverage}, state.stacks, first);
+    if (!first.run->holds.has_changed_code()) return result;
+    script = first.run->holds.script();
     // A search begins with a failure that counts. It needs only the evidence of the small runs that it
     // records.
-    const bool is_trial = settings.choices != nullptr && settings.story == nullptr && !settings.trace;
     const bool is_small = std::ranges::all_of(
         script, [](const std::vector<Hold>& holds) { return holds.size() <= kHoldsWithEvidenceMax; });
     if (settings.core_directory.empty() &&
@@ -630,18 +429,22 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, co
   if (settings.record != nullptr) settings.record->clear();
   if (!settings.core_directory.empty() && settings.core_host.empty())
     remove_core_files(settings.core_directory);
-  return ProgramRun(scenario, cluster, settings, state, nullptr, &script).perform();
+  ProgramPlan second;
+  return perform({scenario, cluster, settings, state.directories, nullptr, &script}, state.stacks, second);
 }
 
 }  // namespace
 
 PlainWords node_words() {
-  return {.scripts = {kScriptName}, .aims = program_aims(), .knobs = kNodeKnobs, .has_external_nodes = true};
+  return {.scripts = {kScriptName},
+          .aims = {kProgramAims.begin(), kProgramAims.end()},
+          .knobs = kNodeKnobs,
+          .has_external_nodes = true};
 }
 
 PlainWords server_words() {
   return {.scripts = {},
-          .aims = program_aims(),
+          .aims = {kProgramAims.begin(), kProgramAims.end()},
           .knobs = kServerKnobs,
           .has_external_nodes = true,
           .has_servers = true};
@@ -657,7 +460,7 @@ RunnerSource cluster_runs(const PlainScenario& scenario, std::shared_ptr<const C
           RunResult result = run_programs(scenario, *cluster, settings, *state, coverage.get());
           if (coverage)
             for (const auto& [group, name, has_run] : coverage->functions())
-              result.floors.push_back(function_count(group, name, has_run));
+              result.counts.push_back({Counted::Functions, name, has_run ? 1U : 0U, {}, group});
           return result;
         };
   };

@@ -1,38 +1,19 @@
 #pragma once
-// The faults that have struck at sites, for the verdict of a run.
+// Picks the faults and losses that are likeliest to have caused a violation.
 
-#include <memory>
+#include <cstddef>
+#include <span>
 #include <string>
 #include <vector>
 
-#include "sim/oracle/findings.h"
-#include "sim/programs/requests/exchange.h"
+#include "sim/programs/verdict/events.h"
 
 namespace pawl::sim::external {
 
-class StrikeLog {
- public:
-  struct Strike {
-    SimTime at;
-    /// Names the host, the fault and the site.
-    std::string text;
-    /// Null at a site of the disk.
-    std::shared_ptr<const Exchange> request{};
-    /// What else its host had just sent.
-    std::vector<std::shared_ptr<const Exchange>> recent{};
-    /// False for a kill or a stop that was not aimed. A verdict shows that only if it is about its value.
-    bool is_at_site = true;
-  };
-  void add(Strike strike) { strikes_.push_back(std::move(strike)); }
+/// With more holds before a violation, single ones probably do not matter, and so they need no text.
+inline constexpr std::size_t kHoldsExplainedMax = 8;
 
-  /// Ends the violation's text with the faults at requests that carry a value which it names, and then
-  /// returns true. Otherwise the last faults before it follow. It stays the same failure for the minimiser.
-  bool explain(Violation& violation) const;
-
- private:
-  std::vector<const Strike*> strikes_about(const Violation& violation) const;
-
-  std::vector<Strike> strikes_;
-};
+/// Returns Violation::faults.
+std::vector<std::string> likely_causes(std::span<const StruckFault> faults, const Violation& violation);
 
 }  // namespace pawl::sim::external

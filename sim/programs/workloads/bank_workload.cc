@@ -19,7 +19,7 @@ class BankWorkload final : public ClientWorkload {
   void finish(Connection& connection) override {
     top_up(connection);
     if (is_open_ && !try_nodes(connection, 0, [&](std::uint32_t node) { return read(connection, node); }))
-      connection.reject("final reads fail: no node served a read of the accounts after the faults had ended");
+      connection.reject(failed_final_reads("a read of the accounts"));
   }
 
  private:

@@ -37,6 +37,10 @@ std::string defect_of(const Message& answer, const Json& body, const std::string
 
 }  // namespace
 
+Rejection failed_final_reads(const std::string& call) {
+  return {"final reads fail", fmt::format("no node served {} after the faults had ended", call)};
+}
+
 ClientWorkload::ClientWorkload(const WorkloadSettings& settings) : settings_(settings) {
   for (std::uint32_t node = 0; node < settings.node_count; ++node)
     if (settings.duties[node] == MemberDuty::Removed) silent_nodes_.insert(node);
@@ -63,7 +67,7 @@ Response ClientWorkload::request(Connection& connection, std::uint32_t node, Jso
     return {{.end = CallEnd::Done}, std::move(reply)};
   }
   connection.reject(
-      fmt::format("malformed answer to {}: {}: {}", message.type, defect, excerpt(answer->body, 200)));
+      {"malformed answer to " + message.type, fmt::format("{}: {}", defect, excerpt(answer->body, 200))});
   return {{.end = CallEnd::Unknown, .error = "malformed answer"}};
 }
 
@@ -102,8 +106,9 @@ bool ClientWorkload::insist(Connection& connection, std::uint32_t node,
   const std::uint64_t answers_before = answers_;
   if (retry(connection, kAttemptsMin, attempt)) return true;
   if (answers_ == answers_before && excuse_silence(node)) return false;
-  connection.reject(fmt::format("final reads fail: {} served none for {} s after the faults had ended",
-                                node_name(node), settings_.final_call_time.ns / seconds(1).ns));
+  connection.reject(
+      {"final reads fail", fmt::format("{} served none for {} s after the faults had ended",
+                                       settings_.names[node], settings_.final_call_time.ns / seconds(1).ns)});
   return false;
 }
 
@@ -118,9 +123,10 @@ void ClientWorkload::require_answers(Connection& connection,
         excuse_silence(node))
       continue;
     return connection.reject(
-        fmt::format("a node is silent: {} answered no call for {} s after the faults had ended{}",
-                    node_name(node), settings_.final_call_time.ns / seconds(1).ns,
-                    settings_.allows_silent_nodes ? "" : "; --allow-silent-nodes permits that"));
+        {"a node is silent",
+         fmt::format("{} answered no call for {} s after the faults had ended", settings_.names[node],
+                     settings_.final_call_time.ns / seconds(1).ns),
+         settings_.allows_silent_nodes ? "" : settings_.silence_advice});
   }
 }
 

@@ -95,6 +95,9 @@ class KeyPool {
   std::vector<std::uint64_t> writes_;
 };
 
+/// No node has served this call, such as "a dequeue", after the faults.
+Rejection failed_final_reads(const std::string& call);
+
 std::unique_ptr<Workload> make_echo(const WorkloadSettings& settings);
 std::unique_ptr<Workload> make_unique_ids(const WorkloadSettings& settings);
 std::unique_ptr<Workload> make_broadcast(const WorkloadSettings& settings);

@@ -56,7 +56,7 @@ class KafkaWorkload final : public ClientWorkload {
     check_commits_are_kept(connection);
   }
 
-  std::string lost_data() const override { return lost_data_; }
+  std::optional<Rejection> lost_data() const override { return lost_data_; }
 
  private:
   using Positions = LogPositions;
@@ -78,14 +78,15 @@ class KafkaWorkload final : public ClientWorkload {
       for (std::uint64_t polls = 0; polls <= send_count_; ++polls) {
         const Positions before = positions;
         if (!insist(connection, node, [&] { return poll(connection, node, positions).has_value(); })) break;
-        if (before == positions) return first_missing() == last_sent_.end() || !lost_data_.empty();
+        if (before == positions) return first_missing() == last_sent_.end() || lost_data_.has_value();
       }
       return true;
     };
     if (!retry(connection, kEmptyPollsMin, is_settled))
-      lost_data_ = fmt::format(
-          "final polls are incomplete: {} never returned offset {} of key {}, which was acknowledged",
-          node_name(node), first_missing()->second, first_missing()->first);
+      lost_data_ =
+          Rejection{"final polls are incomplete",
+                    fmt::format("{} never returned offset {} of key {}, which was acknowledged",
+                                settings().names[node], first_missing()->second, first_missing()->first)};
   }
 
   static Json keys_of(const Positions& positions) {
@@ -140,8 +141,9 @@ class KafkaWorkload final : public ClientWorkload {
     for (auto& [key, offset] : wanted) {
       offset = integer_of(member(member(response.body, "offsets"), key)).value_or(0);
       if (const std::string skip = committed_.skip_of(key, offset); !skip.empty())
-        connection.reject(fmt::format("committed offset skips messages: {} lists {} for key {}, but {}",
-                                      node_name(node), offset, key, skip));
+        connection.reject(
+            {"committed offset skips messages",
+             fmt::format("{} lists {} for key {}, but {}", settings().names[node], offset, key, skip)});
     }
     return wanted;
   }
@@ -163,11 +165,11 @@ class KafkaWorkload final : public ClientWorkload {
     if (retry(connection, kRoundsMin, is_listed)) return;
     if (highest.empty())
       return connection.reject(
-          "final reads fail: no node listed committed offsets after the faults had ended");
+          {"final reads fail", "no node listed committed offsets after the faults had ended"});
     const auto& [key, offset] = *missing.begin();
-    connection.reject(fmt::format(
-        "committed offset is lost: key {} was committed up to at least {}, but no node lists more than {}",
-        key, offset, highest[key]));
+    connection.reject({"committed offset is lost",
+                       fmt::format("key {} was committed up to at least {}, but no node lists more than {}",
+                                   key, offset, highest[key])});
   }
 
   /// The client keeps its position in a log that it has already, and starts others at their committed
@@ -213,7 +215,7 @@ class KafkaWorkload final : public ClientWorkload {
   /// The highest acknowledged offset of each log.
   Positions last_sent_;
   std::uint64_t send_count_ = 0;
-  std::string lost_data_;
+  std::optional<Rejection> lost_data_;
   /// By client.
   std::map<std::uint32_t, Positions> positions_;
 };

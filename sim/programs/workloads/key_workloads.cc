@@ -9,8 +9,8 @@
 namespace pawl::sim::external {
 namespace {
 
-std::string unreadable_text(std::int64_t key) {
-  return fmt::format("final reads fail: no node served a read of key {} after the faults had ended", key);
+Rejection unreadable_key(std::int64_t key) {
+  return failed_final_reads(fmt::format("a read of key {}", key));
 }
 
 class LinKvWorkload final : public ClientWorkload {
@@ -44,7 +44,7 @@ class LinKvWorkload final : public ClientWorkload {
       const auto first = static_cast<std::uint32_t>(key % settings().node_count);
       if (!try_nodes(connection, first,
                      [&](std::uint32_t node) { return read(connection, node, key, true); }))
-        return connection.reject(unreadable_text(key));
+        return connection.reject(unreadable_key(key));
     }
   }
 
@@ -132,15 +132,16 @@ class TransactionWorkload final : public ClientWorkload {
       };
       if (try_nodes(connection, static_cast<std::uint32_t>(key % settings().node_count), shows_writes))
         continue;
-      if (!was_read) return connection.reject(unreadable_text(key));
-      lost_data_ =
-          fmt::format("lost write: [:{} {} {}] was acknowledged, but no node's final read of key {} shows {}",
-                      write_name_, key, *unseen_[key].rbegin(), key, has_lists() ? "it" : "any value");
+      if (!was_read) return connection.reject(unreadable_key(key));
+      lost_data_ = Rejection{
+          "lost write",
+          fmt::format("[:{} {} {}] was acknowledged, but no node's final read of key {} shows {}",
+                      write_name_, key, *unseen_[key].rbegin(), key, has_lists() ? "it" : "any value")};
       return;
     }
   }
 
-  std::string lost_data() const override { return lost_data_; }
+  std::optional<Rejection> lost_data() const override { return lost_data_; }
 
  private:
   bool has_lists() const { return write_name_ == "append"; }
@@ -200,7 +201,7 @@ class TransactionWorkload final : public ClientWorkload {
   std::string_view write_name_;
   /// By key, the acknowledged values that no final read has accounted for.
   std::map<std::int64_t, std::set<std::int64_t>> unseen_;
-  std::string lost_data_;
+  std::optional<Rejection> lost_data_;
 };
 
 }  // namespace

@@ -56,28 +56,29 @@ class LockWorkload final : public ClientWorkload {
     connection.end_operation(call, response.completion);
     if (!response.is_ok()) return false;
     grant.token = *token;
-    if (const std::string fault = fault_of(grant, highest_before, connection.client_time()); !fault.empty())
-      connection.reject(fault);
+    if (const auto fault = fault_of(grant, highest_before, connection.client_time()))
+      connection.reject(*fault);
     tokens_.insert(grant.token);
     highest_token_ = *tokens_.rbegin();
     grants_.emplace(connection.client_number(), std::move(grant));
     return true;
   }
 
-  /// Empty if the new grant breaks no rule.
-  std::string fault_of(const Grant& grant, std::optional<std::int64_t> highest_before, SimTime now) const {
+  /// Returns nothing if the new grant breaks no rule.
+  std::optional<Rejection> fault_of(const Grant& grant, std::optional<std::int64_t> highest_before,
+                                    SimTime now) const {
     if (tokens_.contains(grant.token))
-      return fmt::format("a fencing token is repeated: {} got {}, as an earlier holder did", grant.owner,
-                         grant.token);
+      return Rejection{"a fencing token is repeated",
+                       fmt::format("{} got {}, as an earlier holder did", grant.owner, grant.token)};
     if (highest_before > grant.token)
-      return fmt::format("a fencing token goes back: {} got {} after {} was granted", grant.owner,
-                         grant.token, *highest_before);
+      return Rejection{"a fencing token goes back", fmt::format("{} got {} after {} was granted", grant.owner,
+                                                                grant.token, *highest_before)};
     if (settings().may_clocks_jump || now >= grant.certain_until) return {};
     for (const auto& [client, other] : grants_)
       if (!other.is_releasing && now < other.certain_until)
-        return fmt::format(
-            "the lock has two holders: {} got it within the lease of {}, who had not released it",
-            grant.owner, other.owner);
+        return Rejection{"the lock has two holders",
+                         fmt::format("{} got it within the lease of {}, who had not released it", grant.owner,
+                                     other.owner)};
     return {};
   }
 

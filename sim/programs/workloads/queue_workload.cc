@@ -27,8 +27,7 @@ class QueueWorkload final : public ClientWorkload {
     };
     // A queue that gives more than it got has repeated an element, which the checker sees.
     for (std::int64_t left = next_element_; left >= 0 && !is_empty; --left)
-      if (!try_nodes(connection, 0, take))
-        return connection.reject("final reads fail: no node served a dequeue after the faults had ended");
+      if (!try_nodes(connection, 0, take)) return connection.reject(failed_final_reads("a dequeue"));
   }
 
  private:

@@ -17,8 +17,8 @@ class EchoWorkload final : public ClientWorkload {
     const Response response =
         record(connection, node, {"echo", edn_of(text)}, {{"type", "echo"}, {"echo", text}}, {"echo"});
     if (response.is_ok() && member(response.body, "echo") != text)
-      connection.reject(fmt::format("wrong echo: sent {} and got {}", text.dump(),
-                                    excerpt(response.completion.value, 200)));
+      connection.reject({"wrong echo", fmt::format("sent {} and got {}", text.dump(),
+                                                   excerpt(response.completion.value, 200))});
     return response.is_ok();
   }
 

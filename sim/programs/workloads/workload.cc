@@ -1,50 +1,64 @@
 #include "sim/programs/workloads/workload.h"
 
-#include <algorithm>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <array>
 
 #include "sim/programs/workloads/client_workload.h"
 
 namespace pawl::sim::external {
 
-std::span<const WorkloadKind> workload_kinds() {
-  static constexpr std::array<WorkloadKind, 10> kKinds{{
-      {"broadcast", "set-full", make_broadcast},
-      {"echo", "", make_echo},
-      {"g-counter", "g-counter", make_g_counter},
-      {"g-set", "set-full", make_g_set},
-      {"kafka", "kafka", make_kafka, 4},
-      {"lin-kv", "cas-register --cas-fail differs", make_lin_kv, 2, 1'000},
-      {"pn-counter", "pn-counter", make_pn_counter},
-      {"txn-list-append", "list-append", make_list_append, 5},
-      {"txn-rw-register", "rw-register", make_rw_register, 5},
-      {"unique-ids", "unique-ids", make_unique_ids},
-  }};
-  return kKinds;
+namespace {
+
+/// Returns the workloads that these programs have.
+std::vector<const WorkloadKind*> workload_kinds(WorkloadKind::Programs programs) {
+  using enum WorkloadKind::Programs;
+  static constexpr auto kKinds = std::to_array<WorkloadKind>({
+      {"register", "", Both, "register", make_register, 2, 1'000},
+      {"cas-register", "lin-kv", Both, "cas-register --cas-fail differs", make_lin_kv, 2, 1'000},
+      {"delete-register", "", Servers, "register", make_delete_register, 2},
+      {"set", "g-set", Both, "set-full", make_g_set},
+      {"counter", "", Servers, "counter-bounds", make_g_counter},
+      {"unique-ids", "", Both, "unique-ids", make_unique_ids},
+      {"queue", "", Servers, "unordered-queue", make_queue},
+      {"lock", "", Servers, "", make_lock},
+      {"bank", "", Servers, "bank", make_bank},
+      {"list-append", "txn-list-append", Both, "list-append", make_list_append, 4},
+      {"kafka", "", Servers, "kafka", make_log, 3},
+      {"watch", "", Servers, "kafka", make_log, 2},
+      {"broadcast", "", Nodes, "set-full", make_broadcast},
+      {"echo", "", Nodes, "", make_echo},
+      {"g-counter", "", Nodes, "g-counter", make_g_counter},
+      {"pn-counter", "", Nodes, "pn-counter", make_pn_counter},
+      // Maelstrom's workload of this name also commits offsets.
+      {"kafka", "", Nodes, "kafka", make_kafka, 4},
+      {"txn-rw-register", "", Nodes, "rw-register", make_rw_register, 5},
+  });
+  std::vector<const WorkloadKind*> kinds;
+  for (const WorkloadKind& kind : kKinds)
+    if (kind.programs == programs || kind.programs == Both) kinds.push_back(&kind);
+  return kinds;
 }
 
-std::span<const WorkloadKind> server_workload_kinds() {
-  static constexpr std::array<WorkloadKind, 12> kKinds{{
-      {"register", "register", make_register, 2},
-      {"cas-register", "cas-register --cas-fail differs", make_lin_kv, 2},
-      {"delete-register", "register", make_delete_register, 2},
-      {"set", "set-full", make_g_set},
-      {"counter", "counter-bounds", make_g_counter},
-      {"unique-ids", "unique-ids", make_unique_ids},
-      {"queue", "unordered-queue", make_queue},
-      {"lock", "", make_lock},
-      {"bank", "bank", make_bank},
-      {"list-append", "list-append", make_list_append, 4},
-      {"kafka", "kafka", make_log, 3},
-      {"watch", "kafka", make_log, 2},
-  }};
-  return kKinds;
+}  // namespace
+
+std::expected<const WorkloadKind*, std::string> find_workload_kind(std::string_view name,
+                                                                   WorkloadKind::Programs programs) {
+  for (const WorkloadKind* kind : workload_kinds(programs))
+    if (!name.empty() && (kind->name == name || kind->other_name == name)) return kind;
+  return std::unexpected(
+      fmt::format("{}; the workloads are: {}",
+                  name.empty() ? "name a workload" : fmt::format("there is no workload '{}'", name),
+                  workload_names(programs)));
 }
 
-const WorkloadKind* find_workload_kind(std::string_view name) {
-  const auto kinds = workload_kinds();
-  const auto found = std::ranges::find(kinds, name, &WorkloadKind::name);
-  return found == kinds.end() ? nullptr : &*found;
+std::string workload_names(WorkloadKind::Programs programs) {
+  std::vector<std::string_view> names;
+  for (const WorkloadKind* kind : workload_kinds(programs))
+    names.push_back(programs == WorkloadKind::Programs::Nodes && !kind->other_name.empty() ? kind->other_name
+                                                                                           : kind->name);
+  return fmt::format("{}", fmt::join(names, ", "));
 }
 
 }  // namespace pawl::sim::external

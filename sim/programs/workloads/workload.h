@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +16,14 @@
 #include "sim/run/performance.h"
 
 namespace pawl::sim::external {
+
+/// An answer that the workload forbids.
+struct Rejection {
+  /// It identifies the failure, and so names no client, host or value.
+  std::string what;
+  std::string detail;
+  std::string advice{};
+};
 
 /// One client's view of the simulator.
 class Connection {
@@ -37,7 +46,7 @@ class Connection {
   virtual std::size_t begin_operation(Operation operation) = 0;
   virtual void end_operation(std::size_t call, Completion completion) = 0;
   /// Reports a violation: the client got an answer that the protocol forbids.
-  virtual void reject(const std::string& reason) = 0;
+  virtual void reject(const Rejection& rejection) = 0;
 };
 
 /// What a member must do after the faults.
@@ -56,8 +65,11 @@ struct WorkloadSettings {
   bool allows_silent_nodes = false;
   /// Then a lease may end early.
   bool may_clocks_jump = false;
-  /// By node.
+  /// These two are by node.
   std::vector<MemberDuty> duties{};
+  std::vector<std::string> names{};
+  /// How the user can permit a silent node. It is empty if there is no way.
+  std::string silence_advice{};
   /// So many of the nodes, the last ones, get only reads.
   std::uint32_t replica_count = 0;
   /// The minimiser picks the operations. So none are added in the end, and keys that none has changed are not
@@ -78,23 +90,28 @@ class Workload {
   /// Makes the final reads, after all other clients have stopped.
   virtual void finish(Connection& connection) = 0;
   /// After finish(): acknowledged data that the final reads lack although the checker's model may allow that.
-  /// Empty if there is none.
-  virtual std::string lost_data() const { return {}; }
+  virtual std::optional<Rejection> lost_data() const { return {}; }
   /// After finish(): adds the figures that only this workload has.
   virtual void measure(Performance&) const {}
 };
 
 struct WorkloadKind {
+  /// Nodes need Maelstrom's messages for a workload, and servers need operations of client programs.
+  enum class Programs : std::uint8_t { Nodes, Servers, Both };
   std::string_view name;
+  /// Maelstrom's name, if that differs. Both names work for all programs.
+  std::string_view other_name;
+  Programs programs = Programs::Both;
   /// As for checker_options(); empty if the clients check the answers themselves.
   std::string_view checker_model;
   std::unique_ptr<Workload> (*make)(const WorkloadSettings&) = nullptr;
   /// The default; 0 if the workload has no keys.
   std::uint64_t key_count = 0;
+  /// The default for the calls to nodes.
   std::int64_t timeout_ms = 5'000;
 
-  bool has_transactions() const { return name.starts_with("txn-"); }
-  bool reads_every_key() const { return has_transactions() || name == "lin-kv"; }
+  bool has_transactions() const { return name == "list-append" || name == "txn-rw-register"; }
+  bool reads_every_key() const { return has_transactions() || name.ends_with("register"); }
   /// A lagging replica may not have the accounts of `bank` yet, which a read cannot tell from their loss.
   bool can_read_replicas() const {
     return name != "unique-ids" && name != "queue" && name != "lock" && name != "bank";
@@ -102,10 +119,11 @@ struct WorkloadKind {
   bool has_topology() const { return name == "broadcast"; }
 };
 
-std::span<const WorkloadKind> workload_kinds();
-/// Null if there is none of that name.
-const WorkloadKind* find_workload_kind(std::string_view name);
-/// Those for real servers, whose operations a client program turns into calls.
-std::span<const WorkloadKind> server_workload_kinds();
+// `programs` is Nodes or Servers.
+/// The error lists the workloads of these programs.
+std::expected<const WorkloadKind*, std::string> find_workload_kind(std::string_view name,
+                                                                   WorkloadKind::Programs programs);
+/// The names are separated by commas. Nodes get Maelstrom's.
+std::string workload_names(WorkloadKind::Programs programs);
 
 }  // namespace pawl::sim::external

@@ -284,7 +284,7 @@ class Verdicts(ServerTest):
                 self.scenario(*blocks)
                 self.assertEqual(1, len(self.sim("run s.textproto", (), 65, says).splitlines()))
         self.scenario(server(), driver())
-        self.sim("run s.textproto --rate 5", (), 65, "flags do not apply to real servers: --rate 5")
+        self.sim("run s.textproto --node-count 5", (), 65, "--node-count .* do not apply to real servers")
 
 
 class Examples(ServerTest):

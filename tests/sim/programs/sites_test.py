@@ -98,8 +98,8 @@ class Sites(ServerTest):
     def faults_of(self, flags):
         """How many faults have struck each site."""
         self.sim(f"run s.textproto --no-evidence --rerun-every 0 --json r.json {flags}", says=CLEAN)
-        floors = json.loads((self.directory / "r.json").read_text())["campaigns"][0]["floors"]
-        return {name[-8:]: floor["total"] for name, floor in floors.items() if name.startswith("faults at site")}
+        counts = json.loads((self.directory / "r.json").read_text())["campaigns"][0]["counts"]
+        return {count["name"]: count["total"] for count in counts if count["what"] == "site_faults"}
 
 
 class Quick(Sites):
@@ -244,7 +244,7 @@ class Slow(Sites):
         self.sim("merge 1.json 2.json 3.json --json merged.json", code=1, says=re.search("struck .*", whole)[0])
         whole, merged = (json.loads((self.directory / f"{name}.json").read_text())["campaigns"][0]
                          for name in ("whole", "merged"))
-        self.assertEqual((whole["runs"], whole["floors"]), (merged["runs"], merged["floors"]))
+        self.assertEqual((whole["runs"], whole["counts"]), (merged["runs"], merged["counts"]))
         self.assertCountEqual(whole["bad_runs"], merged["bad_runs"])
 
     def test_aimed_faults_draw_sites_and_not_visits(self):

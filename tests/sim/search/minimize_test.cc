@@ -237,7 +237,9 @@ TEST(CutHistory, AReplyWithOtherStepsIsAViolation) {
 
 TEST(Failures, AreTheSameIfTheirWordsAreTheSame) {
   const auto failure = [](std::string oracle, std::string detail) {
-    return failure_of({std::move(oracle), std::move(detail), 7, {}, {}});
+    Findings findings;
+    findings.violated(oracle, std::move(detail));
+    return failure_of(*findings.violation());
   };
   EXPECT_EQ(failure("o", "node 3 votes for node 1"), failure("o", "node 2 votes for node 12"));
   EXPECT_EQ(failure("o", "s0.1: is lost"), failure("o", "b2.9: is lost"));

@@ -42,7 +42,8 @@ inline RunnerSource toy(std::uint64_t events, std::function<ToyRule()> make_rule
                                      .detail = "node 3 broke it",
                                      .step = result.events,
                                      .at = SimTime{} + result.simulated,
-                                     .node = {}};
+                                     .node = {},
+                                     .about = "node # broke it"};
       }
       return result;
     };

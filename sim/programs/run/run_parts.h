@@ -1,0 +1,84 @@
+#pragma once
+// The parts of one run, which its hosts share. Each part keeps its own state and rules, and this only owns
+// them.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/programs/faults/fault_scheduler.h"
+#include "sim/programs/faults/run_holds.h"
+#include "sim/programs/host/host.h"
+#include "sim/programs/maelstrom/router.h"
+#include "sim/programs/properties/told_calls.h"
+#include "sim/programs/requests/conversation.h"
+#include "sim/programs/run/phases.h"
+#include "sim/programs/run/test_composer.h"
+#include "sim/programs/service/driver_history.h"
+
+namespace pawl::sim::external {
+
+/// What the run knows of a host. It outlasts power cuts.
+struct HostState : HostRecord {
+  /// The phase need not wait for the host: a server is ready, or the command of another host has ended.
+  bool is_done = false;
+  /// The host's command. An action may replace it.
+  std::string command;
+  /// Idle until the command of an action first starts, and after one that was not interrupted.
+  enum class ActionCommand : std::uint8_t { Idle, Running, Interrupted } action_command = ActionCommand::Idle;
+  /// The host `tool` has run its check.
+  bool has_checked = false;
+  /// How many of its commands have run to their end with status 0.
+  std::uint32_t ended_commands = 0;
+  /// Its client program has answered an operation.
+  bool has_answered = false;
+  /// It is a driver that should have run to its end, and was stopped.
+  bool was_cut_short = false;
+  /// It has listened on a port, or has run for kSilentStartTime.
+  bool has_come_up = false;
+  /// Its disk has been synced for RunStyle::is_synced.
+  bool has_synced = false;
+  /// This is null while the host has no power.
+  HostMachine* machine = nullptr;
+};
+
+/// What has travelled between the drivers and the servers.
+struct RunTraffic {
+  DriverHistory history;
+  Conversations conversations;
+  /// The calls that have ended. They are kept only if the scenario states properties.
+  std::vector<ToldCall> told_calls;
+  std::uint64_t bytes_to_drivers = 0;
+  std::uint64_t connection_count = 0;
+  /// Only nodes have these figures.
+  Performance performance;
+};
+
+/// It cannot be moved, because the parts refer to each other.
+struct RunParts {
+  const Cluster& cluster;
+  const RunStyle style;
+  const WaitingTimes times;
+  const std::vector<PlannedAction> actions;
+  const HostOptions host_options;
+  /// The stream of the run's plan.
+  Stream& choices;
+
+  RunRecord record{};
+  /// These are in the order of Cluster::hosts.
+  std::vector<HostState> hosts = std::vector<HostState>(cluster.hosts.size());
+  Members members{cluster, actions};
+  ServiceWatch service{times, cluster.workload.has_value()};
+  LeaderWatch leaders{};
+  FaultScheduler faults{{cluster, style, record, members, service, leaders, choices}, actions};
+  RunHolds holds{};
+  TestComposer composer{};
+  RunTraffic traffic{};
+  MessageRouter router{cluster.server_count, traffic.performance};
+  RunPhases phases{*this};
+
+  SimTime now() const { return record.now(); }
+  Phase phase() const { return phases.current(); }
+};
+
+}  // namespace pawl::sim::external

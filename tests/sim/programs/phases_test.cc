@@ -1,0 +1,122 @@
+// Goal: a phase waits for its hosts until its deadline, and then records what is missing. Method: the test
+// says what the hosts have done, with no process.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "sim/programs/verdict/verdict.h"
+#include "tests/sim/programs/run_fixture.h"
+
+namespace pawl::sim::external {
+namespace {
+
+using testing::HasSubstr;
+
+/// The run must be complete.
+std::string unknown_of(RunWithoutHosts& run) {
+  EXPECT_EQ(run->phase(), Phase::Done);
+  run->phases.record_gaps();
+  RunEvents events = run->record.events();
+  events.end.is_complete = true;
+  return verdict_of(events).unknown;
+}
+
+/// The servers answer the driver before and after the faults.
+void recover(RunWithoutHosts& run) {
+  run.begin_faults();
+  run->service.on_reply("c1", 0, run->now());
+  run->phases.begin_recovery();
+  run.make_servers_ready();
+  ASSERT_EQ(run->phase(), Phase::Recovered);
+}
+
+TEST(Phases, AServerHasItsTimeToBecomeReady) {
+  for (const bool is_again : {false, true}) {
+    RunWithoutHosts run;
+    if (is_again) run.begin_faults();
+    if (is_again) run->phases.begin_recovery();
+    run->hosts[0].is_done = true;
+    run.wait(milliseconds(9'999));
+    EXPECT_TRUE(run.findings.is_clean());
+    run.wait(milliseconds(1));
+    EXPECT_EQ(run.findings.violation().value().detail,
+              std::string("n2 did not become ready") + (is_again ? " again" : "") + " within 10000 ms");
+  }
+}
+
+TEST(Phases, ADriverThatEndsInTimePasses) {
+  RunWithoutHosts run;
+  recover(run);
+  run->phases.end_drivers();
+  run.wait(seconds(89));
+  EXPECT_EQ(run->phase(), Phase::Finishing);
+  run->hosts[kDriver].is_done = true;
+  run.wait({});
+  EXPECT_EQ(unknown_of(run), "");
+}
+
+TEST(Phases, ADriverThatIsCutShortLeavesTheRunUnknownUnlessItIsEndless) {
+  for (const bool is_endless : {false, true}) {
+    Cluster cluster = small_cluster();
+    cluster.hosts[kDriver].is_endless = is_endless;
+    RunWithoutHosts run(cluster);
+    recover(run);
+    run->phases.end_drivers();
+    if (!is_endless) run.wait(seconds(90));
+    ASSERT_EQ(run->phase(), Phase::Stopping);
+    run->hosts[kDriver].is_done = true;
+    run.wait({});
+    EXPECT_EQ(unknown_of(run).contains("c1 was cut short 90000 ms"), !is_endless);
+  }
+}
+
+TEST(Phases, ACheckThatNeverEndsIsAViolation) {
+  Cluster cluster = small_cluster();
+  cluster.hosts.push_back({HostSetup::Role::Check, "check"});
+  RunWithoutHosts run(cluster);
+  recover(run);
+  run->hosts[kDriver].is_done = true;
+  run->phases.end_drivers();
+  run.wait({});
+  run.wait(seconds(90));
+  EXPECT_EQ(run.findings.violation().value().oracle, "exit-status");
+}
+
+TEST(Phases, ARunWithoutEvidenceIsUnknown) {
+  const auto unknown_after = [](bool is_answered, void (*spoil)(RunWithoutHosts&)) {
+    RunWithoutHosts run;
+    spoil(run);
+    run.begin_faults();
+    if (is_answered) run->service.on_reply("c1", 0, run->now());
+    run->hosts[kDriver].is_done = true;
+    run->phases.begin_recovery();
+    run.make_servers_ready();
+    run->phases.end_drivers();
+    run.wait({});
+    return unknown_of(run);
+  };
+  EXPECT_THAT(unknown_after(false, [](RunWithoutHosts&) {}), HasSubstr("no server answered a driver"));
+  EXPECT_THAT(unknown_after(true, [](RunWithoutHosts& run) { run->hosts[1].unfinished_assertions = 1; }),
+              HasSubstr("n2 left an unfinished message"));
+  EXPECT_THAT(
+      unknown_after(true, [](RunWithoutHosts& run) { run->faults.add_given(std::vector<SiteFault>{{}}); }),
+      HasSubstr("never struck"));
+}
+
+TEST(Phases, AServiceThatStaysSilentAfterItsRestartIsAViolation) {
+  RunWithoutHosts run;
+  run.begin_faults();
+  run->service.on_reply("c1", 0, run->now());
+  run.wait(seconds(1));
+  run->service.on_server_start(run->now());
+  run->phases.begin_recovery();
+  run.make_servers_ready();
+  run.wait(seconds(1));
+  run->service.on_request("c1", 0, run->now());
+  EXPECT_EQ(run->phase(), Phase::Serving);
+  run.wait(seconds(9));
+  EXPECT_EQ(run.findings.violation().value().about, "no reply after the last restart");
+}
+
+}  // namespace
+}  // namespace pawl::sim::external
