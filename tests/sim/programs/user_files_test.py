@@ -118,11 +118,11 @@ class Copies(UserFiles):
         self.check(f"[ $HOST$INDEX$PAWL_START$OWN = 0.0.0.0xytool ] && echo '{failure}' >> /tmp/own",
                    f"env: {json.dumps(settings)}", 1, 'failed the assertion "M"')
 
-    def test_a_server_that_lacks_its_template_is_not_accused(self):
+    def test_a_server_that_lacks_its_template_gets_advice(self):
         self.write("name", "$HOST")
         for otherwise in "exit 1", "sleep 99":
             start = f"grep -q db name || {otherwise}; exec {program('serve')}"
-            self.replay(server(start, 'files: "name"'), driver(), code=65, says="its file name contains .*`templates`")
+            self.replay(server(start, 'files: "name"'), driver(), code=1, says="its file name contains .*`templates`")
         self.replay(server(start, 'templates: "name"'), driver())
         self.replay(server("exit 1", 'templates: "name"'), driver(), code=1)
         self.replay(server(f"{program('serve')} & sleep 1; exit 1", 'files: "name"'),

@@ -154,6 +154,17 @@ SLOW = (
     Case("a fault that aims at sites", PASS, r"(?s)n0 gets kill-process@\S+.*run passed",
          faults=fault("KILL_PROCESS", 50, 10, 'aim_at: "site"')),
     Case("a site that is never passed", UNKNOWN, "crash@00000001 never struck", command="run --at-site crash@00000001"),
+    Case("a crash that quotes a limit of the simulator", VIOLATION, "crash .*n0 exited with status 3.*Read-only",
+         at_call="log('Read-only file system; Too many open files'); sys.exit(3)"),
+    # Flags.
+    *(Case(f"--nemesis {name}", code, says, "syncs = False", command=f"run --nemesis {name} --time-limit 4")
+      for name, code, says in (("kill", PASS, r"\d kill-process"), ("crash", VIOLATION, "is lost"))),
+    Case("stalls", PASS, "a thread stalls", command="replay --stall-permille 100"),
+    Case("another workload", PASS, r"checked \d+ calls \(\d+ generate\)", command="run --workload unique-ids"),
+    Case("the other kind's name of a workload", PASS, "run passed", workloads=("set", "g-set")),
+    Case("total availability", VIOLATION, "availability",
+         at_call="if 'once' not in globals(): once = answer = 'refuse'",
+         command="run --availability total --rate 50 --concurrency 2n --latency 1"),
     # Members.
     Case("a replica never rejoins", VIOLATION, "serves-again .*n1 served none of", faults=KILL_N1, hosts=2,
          at_call="if again: answer = 'refuse'"),
