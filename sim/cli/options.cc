@@ -58,7 +58,8 @@ Option report_option(bool& is_wanted) {
 
 void add_isolation(std::vector<Option>& options, Isolation& isolation) {
   options.push_back({.name = "--step-timeout",
-                     .about = "CPU seconds after which one step counts as endless (default 5)",
+                     .about = "CPU seconds after which one step counts as endless (default 5); a real "
+                              "program that may only be slow gets ten times as long, and is then unknown",
                      .place = Bounded<double>{&isolation.step_timeout_seconds, 0.05, 1e6}});
   options.push_back(
       {.name = "--in-process",

@@ -5,7 +5,10 @@
 
 namespace pawl::sim {
 
-/// If the step times out now, its violation ends with this text.
+/// If the step times out now, its verdict ends with this text. After the first call, a timeout makes the run
+/// unknown, because the process may only be slow.
 void note_child_activity(std::string_view text);
+/// While this is set, the running process is known never to stop, and a timeout is a violation.
+void note_endless_child(bool is_endless);
 
 }  // namespace pawl::sim

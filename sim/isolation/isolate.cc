@@ -42,14 +42,22 @@ std::string diagnostic_line(std::string_view text) {
 std::string crash_detail(const Worker::Outcome& outcome, RunProgress::Stage stage) {
   std::string detail = outcome.death.empty() ? "the worker's memory was corrupted" : outcome.death;
   if (outcome.has_timed_out) detail = "a step did not finish within --step-timeout";
-  if (outcome.has_timed_out && outcome.was_child_busy)
-    detail += ": the node's program keeps running without waiting for input or for time to pass";
+  if (outcome.has_timed_out && outcome.was_child_endless)
+    detail +=
+        ": the program repeats one state, and keeps running without waiting for input or for time to pass";
   if (!outcome.child_activity.empty())
     return fmt::format("{}; {}", detail, single_line(outcome.child_activity));
   if (stage == RunProgress::Stage::Start) detail += " at startup";
   if (stage == RunProgress::Stage::Check) detail += " while checking or cleaning up the run";
   const std::string line = diagnostic_line(outcome.standard_error);
   return line.empty() ? detail : fmt::format("{}: {}", detail, line);
+}
+
+std::string slow_step_text(const Worker::Outcome& outcome) {
+  return fmt::format(
+      "a step did not finish within {} times --step-timeout; raise that if the program is only slow; {}",
+      isolation::kChildTimeoutFactor,
+      outcome.child_activity.empty() ? "the simulator itself was busy" : single_line(outcome.child_activity));
 }
 
 /// Only the kernel sends SIGKILL unasked.
@@ -106,6 +114,11 @@ RunResult exit_if_unsupported(RunResult result) {
   std::quick_exit(kDamaged);
 }
 
+bool can_add(const std::vector<std::string>& remedies, const std::string& remedy) {
+  constexpr std::size_t kRemediesMax = 3;
+  return !remedy.empty() && remedies.size() < kRemediesMax && std::ranges::count(remedies, remedy) == 0;
+}
+
 class WorkerPool {
  public:
   WorkerPool(const RunnerSource& source, std::uint32_t size, std::chrono::nanoseconds step_timeout)
@@ -152,8 +165,12 @@ class WorkerPool {
     result.unknown.clear();
     result.floors.clear();
     result.counts.clear();
-    const std::string detail = crash_detail(outcome, output.last.stage);
     result.fit = {};
+    if (outcome.has_timed_out && outcome.has_children && !outcome.was_child_endless) {
+      result.unknown = slow_step_text(outcome);
+      return result;
+    }
+    const std::string detail = crash_detail(outcome, output.last.stage);
     result.violation = Violation{.oracle = std::string(kCrashRule.name),
                                  .detail = detail,
                                  .step = output.events,
@@ -167,7 +184,6 @@ class WorkerPool {
 
  private:
   Worker::Outcome submit(Worker& worker, const RunSettings& settings) {
-    constexpr std::size_t kRemediesMax = 3;
     const bool is_of_seed = settings.choices == nullptr && !settings.branch;
     std::vector<std::string> remedies;
     std::unique_lock lock(mutex_);
@@ -177,8 +193,7 @@ class WorkerPool {
     lock.unlock();
     while (true) {
       Worker::Outcome outcome = attempt(worker, settings, remedies);
-      const bool is_last = outcome.remedy.empty() || remedies.size() == kRemediesMax ||
-                           std::ranges::count(remedies, outcome.remedy) > 0;
+      const bool is_last = !can_add(remedies, outcome.remedy);
       const std::scoped_lock again(mutex_);
       has_seen_hang_ = has_seen_hang_ || (is_last && outcome.has_timed_out);
       if (is_last) return outcome;
@@ -189,8 +204,9 @@ class WorkerPool {
 
   Worker::Outcome attempt(Worker& worker, const RunSettings& settings,
                           const std::vector<std::string>& remedies) {
-    Worker::Outcome outcome =
-        worker.run(isolation::encode_request(settings, remedies), timeout_of(settings), settings.should_stop);
+    const auto would_retry = [&](const std::string& remedy) { return can_add(remedies, remedy); };
+    Worker::Outcome outcome = worker.run(isolation::encode_request(settings, remedies),
+                                         {timeout_of(settings), settings.should_stop, would_retry});
     g_worker_cpu_ns += outcome.cpu_time.count();
     if (!settings.is_trial)
       std::fwrite(outcome.standard_error.data(), 1, outcome.standard_error.size(), stderr);
@@ -266,8 +282,13 @@ void note_running_child(int process_id) {
 void note_child_activity(std::string_view text) {
   isolation::Heartbeat* const heartbeat = isolation::own_heartbeat();
   if (heartbeat == nullptr) return;
+  heartbeat->has_children.store(true, std::memory_order_relaxed);
   const std::span<char> room = heartbeat->child_activity;
   room[text.copy(room.data(), room.size() - 1)] = '\0';
+}
+
+void note_endless_child(bool is_endless) {
+  if (isolation::Heartbeat* heartbeat = isolation::own_heartbeat()) heartbeat->is_child_endless = is_endless;
 }
 
 std::chrono::nanoseconds cpu_time_with_workers() {

@@ -152,6 +152,8 @@ void note_remedy(std::string_view word) {
 
 std::vector<std::string> remedies() { return isolation::g_remedies; }
 
+bool can_discard_reported_run() { return isolation::g_output != nullptr; }
+
 void discard_reported_run() {
   if (isolation::g_output != nullptr) isolation::g_output->take();
 }

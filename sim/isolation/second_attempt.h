@@ -13,6 +13,8 @@ void note_remedy(std::string_view word);
 /// Oldest first.
 std::vector<std::string> remedies();
 
+/// Whether discard_reported_run() has an effect.
+bool can_discard_reported_run();
 /// The run starts again at once. Discards the events, trace lines and choices that it has reported.
 void discard_reported_run();
 

@@ -186,8 +186,7 @@ void Worker::serve() noexcept {
   std::exit(0);  // NOLINT(concurrency-mt-unsafe): a worker has one thread
 }
 
-Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds step_timeout,
-                            const std::function<bool()>& should_stop) {
+Worker::Outcome Worker::run(std::string_view request, const Limits& limits) {
   if (worker_ == 0) {
     send_packet(socket_, Packet::Kind::Start);
     const Packet started = receive_packet(socket_);
@@ -198,6 +197,7 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
   }
   heartbeat_->steps = 0;
   heartbeat_->running_child = 0;
+  heartbeat_->has_children = heartbeat_->is_child_endless = false;
   heartbeat_->child_activity = {};
   heartbeat_->remedy = {};
   heartbeat_->children_cpu_ns = 0;
@@ -206,14 +206,14 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
   send_packet(socket_, Packet::Kind::Run);
 
   Outcome outcome;
-  const bool is_abandoned = !wait_for_job(step_timeout, should_stop, outcome);
+  const bool is_abandoned = !wait_for_job(limits, outcome);
   outcome.has_timed_out = is_abandoned && !outcome.was_stopped;
   outcome.cpu_time =
       std::max(cpu_time(), cpu_before) - cpu_before + std::chrono::nanoseconds(heartbeat_->children_cpu_ns);
   if (is_abandoned) kill(worker_, SIGKILL);
   const Packet end = is_abandoned ? receive_death(socket_) : receive_packet(socket_);
   if (outcome.has_timed_out) outcome.child_activity = heartbeat_->child_activity.data();
-  if (outcome.has_timed_out) outcome.remedy = heartbeat_->remedy.data();
+  if (!outcome.has_timed_out) outcome.remedy.clear();
   outcome.output = log_.take();
   outcome.standard_error = standard_error_.take();
   if (!end.is_death()) return outcome;
@@ -228,8 +228,7 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
 
 /// False if a step timed out or the job is to stop. Counts CPU time and polls, so a busy or suspended machine
 /// causes no timeout.
-bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, const std::function<bool()>& should_stop,
-                          Outcome& outcome) const {
+bool Worker::wait_for_job(const Limits& limits, Outcome& outcome) const {
   std::uint64_t step = 0;
   std::chrono::nanoseconds step_began{};
   std::chrono::nanoseconds used{};
@@ -240,7 +239,7 @@ bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, const std::func
   while (true) {
     pollfd readable{socket_, POLLIN, 0};
     const bool has_ended = poll(&readable, 1, static_cast<int>(kPollInterval.count())) > 0;
-    outcome.was_stopped = !has_ended && should_stop && should_stop();
+    outcome.was_stopped = !has_ended && limits.should_stop && limits.should_stop();
     if (outcome.was_stopped) return false;
     if (has_ended || step == 0 || step != heartbeat_->steps) {
       if (!is_long) outcome.slowest_step = std::max(outcome.slowest_step, used);
@@ -254,11 +253,18 @@ bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, const std::func
     }
     used_by_children += children.sample(heartbeat_->running_child);
     const auto used_before = std::exchange(used, cpu_time() - step_began + used_by_children);
-    outcome.was_child_busy = used_by_children * 4 > used;
     // A loop that sleeps still uses a little.
     blocked = used - used_before < kPollInterval / 10 ? blocked + kPollInterval : std::chrono::nanoseconds{};
-    const auto timeout = is_long ? step_timeout + kLongStepExtra : step_timeout;
-    if (used >= timeout || blocked >= timeout * kBlockedFactor + std::chrono::seconds(1)) return false;
+    const auto timeout = is_long ? limits.step_timeout + kLongStepExtra : limits.step_timeout;
+    const bool is_blocked = blocked >= timeout * kBlockedFactor + std::chrono::seconds(1);
+    if (used < timeout && !is_blocked) continue;
+    outcome.has_children = heartbeat_->has_children;
+    outcome.was_child_endless = heartbeat_->is_child_endless;
+    outcome.remedy = heartbeat_->remedy.data();
+    if (is_blocked || !outcome.has_children || outcome.was_child_endless ||
+        limits.would_retry(outcome.remedy) ||
+        used >= limits.step_timeout * (kChildTimeoutFactor - 1) + timeout)
+      return false;
   }
 }
 

@@ -26,13 +26,18 @@ struct Heartbeat {
   std::atomic<bool> is_long_step = false;
   /// The process to which the worker last handed the CPU; 0: none.
   std::atomic<pid_t> running_child = 0;
+  /// The system runs other processes, and the one that runs now is known never to stop.
+  std::atomic<bool> has_children = false;
+  std::atomic<bool> is_child_endless = false;
   /// What that process is doing, as a C string. It is read only once the worker has died.
   std::array<char, 1024> child_activity{};
-  /// From note_remedy, likewise.
+  /// This comes from note_remedy. Its last byte stays 0, so it may be read at any time.
   std::array<char, 512> remedy{};
   /// The CPU time of the processes that this job started and reaped.
   std::atomic<std::int64_t> children_cpu_ns = 0;
 };
+
+inline constexpr int kChildTimeoutFactor = 10;
 
 /// Null outside worker processes.
 Heartbeat* own_heartbeat();
@@ -50,8 +55,9 @@ class Worker {
     bool has_timed_out = false;
     /// The job was abandoned at the caller's request.
     bool was_stopped = false;
-    /// A child of the worker used much of the time of the step that timed out.
-    bool was_child_busy = false;
+    /// These two are as in Heartbeat, if a step timed out.
+    bool has_children = false;
+    bool was_child_endless = false;
     /// From note_child_activity, if a step timed out.
     std::string child_activity;
     /// Likewise from note_remedy.
@@ -67,17 +73,22 @@ class Worker {
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  /// `should_stop` may be empty.
-  Outcome run(std::string_view request, std::chrono::nanoseconds step_timeout,
-              const std::function<bool()>& should_stop = {});
+  struct Limits {
+    std::chrono::nanoseconds step_timeout{};
+    /// This may be empty.
+    std::function<bool()> should_stop{};
+    /// Whether the job would start again with this remedy. If not, a step of a system with other processes
+    /// gets kChildTimeoutFactor times as long.
+    std::function<bool(const std::string& remedy)> would_retry{};
+  };
+  Outcome run(std::string_view request, const Limits& limits);
   /// Ends the worker process; the next job gets a new one.
   void stop();
 
  private:
   [[noreturn]] void supervise() noexcept;
   [[noreturn]] void serve() noexcept;
-  bool wait_for_job(std::chrono::nanoseconds step_timeout, const std::function<bool()>& should_stop,
-                    Outcome& outcome) const;
+  bool wait_for_job(const Limits& limits, Outcome& outcome) const;
   std::chrono::nanoseconds cpu_time() const;
 
   Job job_;

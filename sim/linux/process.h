@@ -79,6 +79,8 @@ class ProcessHost {
   /// That thread has long been in a loop with this instruction. If its step times out, the run should start
   /// again with the place among busy_loops(). Null says that it has left the loop.
   virtual void suspect_loop(const CodePlace* place) = 0;
+  /// Says whether that thread is in a loop whose state repeats, so that it will never stop.
+  virtual void note_endless_loop(bool is_endless) = 0;
   /// A thread that keeps passing one of these instructions pauses. There are at most kBusyLoopsMax.
   virtual std::vector<CodePlace> busy_loops() const = 0;
 };

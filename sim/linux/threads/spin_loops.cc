@@ -27,6 +27,11 @@ constexpr std::size_t kStepsToPauseMax = 100;
 /// Of one thread in loops without `pause`, between two calls other than futex.
 constexpr int kBusyWaitsMax = 100;
 
+/// The signal could disturb a call that the thread was resumed to make. After so much CPU time that is over.
+constexpr std::chrono::milliseconds kComputeTimeBeforeLook{5};
+/// A thread that may not wait is only looked at for the verdict of a step timeout, which is not urgent.
+constexpr std::chrono::milliseconds kComputeTimeBeforeVerdict{200};
+
 /// A counter of rounds is raised to the next multiple of this, which no spin reaches before it is noticed.
 constexpr std::uint64_t kCounterStep = std::uint64_t{1} << 32U;
 /// Below this, adding to a counter always sets the same flags.
@@ -168,10 +173,11 @@ std::optional<int> SpinLoops::resume(Thread& thread, int signal) {
   // Other threads may end its waits so often that the looks use up the step's time. It may also wait with a
   // lock that no instruction shows, such as CPython's.
   if (const auto last = last_loops_.find(thread.id); last != last_loops_.end()) suspect(last->second);
-  const bool is_left_alone =
-      threads_.size() == 1 || starts_task || std::exchange(thread.has_spun_too_long, false);
+  const bool may_wait =
+      threads_.size() > 1 && !starts_task && !std::exchange(thread.has_spun_too_long, false);
   const std::optional<int> stop =
-      is_left_alone ? tracer_.resume(thread, signal) : resume_with_looks(thread, signal);
+      starts_task ? tracer_.resume(thread, signal) : resume_with_looks(thread, signal, may_wait);
+  if (std::exchange(is_endless_, false)) host_.note_endless_loop(false);
   if (std::exchange(suspects_loop_, false)) host_.suspect_loop(nullptr);
   return stop;
 }
@@ -181,9 +187,10 @@ void SpinLoops::suspect(const CodePlace& place) {
   suspects_loop_ = true;
 }
 
-std::optional<int> SpinLoops::resume_with_looks(Thread& thread, int signal) {
+std::optional<int> SpinLoops::resume_with_looks(Thread& thread, int signal, bool may_wait) {
   for (unsigned looks = 1;; ++looks) {
-    Interruptible interruptible(thread.group->pid, thread.tid);
+    Interruptible interruptible(thread.group->pid, thread.tid,
+                                may_wait ? kComputeTimeBeforeLook : kComputeTimeBeforeVerdict);
     const int status = tracer_.resume(thread, std::exchange(signal, 0));
     if (!interruptible.finish()) return status;
     if (!is_stop_for(status, SIGSTOP)) {
@@ -193,14 +200,14 @@ std::optional<int> SpinLoops::resume_with_looks(Thread& thread, int signal) {
     }
     // Without `pause` to go by, a look costs as much as the time between two, so those get ever rarer.
     const bool is_due =
-        std::has_single_bit(looks) && (looks >= first_full_look_ || thread.busy_wait_count > 0);
-    if (const std::optional<int> other_stop = examine(thread, is_due)) return other_stop;
+        std::has_single_bit(looks) && (looks >= first_full_look_ || thread.busy_wait_count > 0 || !may_wait);
+    if (const std::optional<int> other_stop = examine(thread, is_due, may_wait)) return other_stop;
     if (thread.wait == Wait::Spin) return std::nullopt;
   }
 }
 
 /// Returns the wait status if the thread reaches a stop of its own meanwhile.
-std::optional<int> SpinLoops::examine(Thread& thread, bool is_full) {
+std::optional<int> SpinLoops::examine(Thread& thread, bool is_full, bool may_wait) {
   // It is inside a call that the kernel will start again.
   if (thread.call() >= 0) return std::nullopt;
   const std::vector<char> vectors = vector_registers(thread);
@@ -212,10 +219,11 @@ std::optional<int> SpinLoops::examine(Thread& thread, bool is_full) {
     if (const int status = tracer_.single_step(thread); !is_stop_for(status, SIGTRAP)) return status;
     round.has_returned = comparable(thread.registers) == round.states.front();
   }
-  const bool may_wait = round.has_pause || (is_full && thread.busy_wait_count < kBusyWaitsMax);
-  if (!round.has_returned || !may_wait || has_changed(thread, round.words) ||
-      vector_registers(thread) != vectors) {
-    if (is_full) suspect(loop_place_at(thread, round.typical_address()));
+  const bool repeats =
+      round.has_returned && !has_changed(thread, round.words) && vector_registers(thread) == vectors;
+  if (repeats && !std::exchange(is_endless_, true)) host_.note_endless_loop(true);
+  if (!repeats || !may_wait || !(round.has_pause || (is_full && thread.busy_wait_count < kBusyWaitsMax))) {
+    if (is_full && may_wait) suspect(loop_place_at(thread, round.typical_address()));
     return std::nullopt;
   }
   // The thread must not wait with a lock that another one needs to end the spin. A free lock is zero.

@@ -15,7 +15,7 @@
 
 namespace pawl::sim::external {
 
-/// After this time in one loop a thread runs without interruption, which ends in a step timeout.
+/// After this time in one loop a thread no longer waits, which ends in a step timeout.
 inline constexpr std::int64_t kSpinWaitMax = 10 * kSecond;
 
 class SpinLoops {
@@ -31,8 +31,9 @@ class SpinLoops {
   static void update(Thread& thread);
 
  private:
-  std::optional<int> resume_with_looks(Thread& thread, int signal);
-  std::optional<int> examine(Thread& thread, bool is_full);
+  /// `may_wait` is false for a thread that is only watched for an endless loop.
+  std::optional<int> resume_with_looks(Thread& thread, int signal, bool may_wait);
+  std::optional<int> examine(Thread& thread, bool is_full, bool may_wait);
   /// If the step times out before the thread stops, the run starts again with this as a counting loop.
   void suspect(const CodePlace& place);
 
@@ -42,6 +43,7 @@ class SpinLoops {
   ProcessHost& host_;
   unsigned first_full_look_;
   bool suspects_loop_ = false;
+  bool is_endless_ = false;
   /// By the ID of a thread: the loop in which it has last waited, unless it has made a call other than futex
   /// since.
   std::map<int, CodePlace> last_loops_;

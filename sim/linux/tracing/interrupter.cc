@@ -16,8 +16,6 @@ namespace pawl::sim::external {
 namespace {
 
 constexpr std::chrono::milliseconds kLookInterval{20};
-/// The signal could disturb a call that the thread was resumed to make. After so much CPU time that is over.
-constexpr std::chrono::milliseconds kComputeTimeMin{5};
 
 std::chrono::nanoseconds real_cpu_time(pid_t process) {
   clockid_t clock{};
@@ -28,10 +26,11 @@ std::chrono::nanoseconds real_cpu_time(pid_t process) {
 
 class Watchdog {
  public:
-  void begin(pid_t process, pid_t thread) {
+  void begin(pid_t process, pid_t thread, std::chrono::milliseconds compute_time) {
     const std::scoped_lock lock(mutex_);
     process_ = process;
     thread_ = thread;
+    compute_time_ = compute_time;
     ++turn_;
   }
 
@@ -51,7 +50,7 @@ class Watchdog {
       const std::chrono::nanoseconds used = real_cpu_time(process_);
       if (std::exchange(seen_turn, turn_) != turn_)
         used_before = used;
-      else if (used - used_before >= kComputeTimeMin)
+      else if (used - used_before >= compute_time_)
         has_sent_ = syscall(SYS_tgkill, process_, thread_, SIGSTOP) == 0;
     }
   }
@@ -61,6 +60,7 @@ class Watchdog {
   pid_t process_ = 0;
   /// 0: none may be interrupted.
   pid_t thread_ = 0;
+  std::chrono::milliseconds compute_time_{};
   std::uint64_t turn_ = 0;
   bool has_sent_ = false;
   std::jthread watcher_{[this](const std::stop_token& stop) { watch(stop); }};
@@ -73,7 +73,9 @@ Watchdog& own_watchdog() {
 
 }  // namespace
 
-Interruptible::Interruptible(pid_t process, pid_t thread) { own_watchdog().begin(process, thread); }
+Interruptible::Interruptible(pid_t process, pid_t thread, std::chrono::milliseconds compute_time) {
+  own_watchdog().begin(process, thread, compute_time);
+}
 
 bool Interruptible::finish() { return own_watchdog().finish(); }
 

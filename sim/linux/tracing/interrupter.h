@@ -5,12 +5,15 @@
 
 #include <sys/types.h>
 
+#include <chrono>
+
 namespace pawl::sim::external {
 
 /// While it lives, the thread may be interrupted. Each thread of the supervisor may have one at a time.
 class Interruptible {
  public:
-  Interruptible(pid_t process, pid_t thread);
+  /// That happens once its process has used so much CPU time.
+  Interruptible(pid_t process, pid_t thread, std::chrono::milliseconds compute_time);
   ~Interruptible() { finish(); }
   Interruptible(const Interruptible&) = delete;
   Interruptible& operator=(const Interruptible&) = delete;

@@ -50,6 +50,8 @@ void ThreadChoices::suspect_loop(const CodePlace* place) {
   note_remedy(place != nullptr ? code_place_text(*place) : "");
 }
 
+void ThreadChoices::note_endless_loop(bool is_endless) { note_endless_child(is_endless); }
+
 void ThreadChoices::running(const RunningThread& thread) {
   if (thread.process_id == 0) return note_child_activity({});
   note_running_child(thread.process_id);

@@ -43,6 +43,7 @@ class ThreadChoices final : public ProcessHost {
   std::int64_t stall(std::int64_t call) override;
   void running(const RunningThread& thread) override;
   void suspect_loop(const CodePlace* place) override;
+  void note_endless_loop(bool is_endless) override;
   std::vector<CodePlace> busy_loops() const override { return busy_loops_; }
 
   Stream& choices_;
