@@ -173,7 +173,9 @@ ExitCode merge_results(const MergeRequest& request) {
   std::vector<CampaignReport> reports;
   for (const auto& parts : *campaigns) print_merged(out, reports.emplace_back(merged_report(parts)));
   if (reports.size() > 1) fmt::print(out, "{}", total_text(reports));
-  return request.files.write(reports) ? exit_code(reports) : kCannotWrite;
+  const bool has_written = request.files.write(reports);
+  fmt::print(out, "{}", result_line(reports));
+  return has_written ? exit_code(reports) : kCannotWrite;
 }
 
 }  // namespace

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/cli/campaign_progress.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/each_site.h"
 #include "sim/cli/files.h"
@@ -211,9 +212,6 @@ class Campaign {
     bar_->show(0, progress_words(report_.sum));
     run_campaign(with_sampled_seeds(source), settings, [&](const RunResult& result) {
       account(result, result.seed, {});
-      // A terminal has the bar.
-      if (asked_.is_default_campaign && !result.violation && isatty(STDERR_FILENO) != 1)
-        fmt::print(stderr, "  {} of {} seeds done\n", report_.sum.runs, settings.run_count);
       bar_->show(report_.sum.runs, progress_words(report_.sum));
     });
   }
@@ -351,11 +349,11 @@ class Campaign {
     // A violation of its own kind is told though others filled the terminal.
     const bool is_kept = result.violation && kept_[kind_of_failure(result)]++ < evidence_max(result);
     if (bad.is_known() && !is_kept) return;
+    const bool is_examined = is_kept && !is_nondeterministic(result);
     if (bad.is_known() || (result.violation ? violations_ : others_)++ < kToldMax || is_kept)
-      tell_verdict(asked_.out, invocation, result);
+      tell_verdict(asked_.out, invocation, result, is_examined && !asked_.evidence.is_unwanted);
     else
       ++untold_;
-    const bool is_examined = is_kept && !is_nondeterministic(result);
     if (is_examined) {
       const EvidencePlace place = place_of(invocation, result.seed, asked_.evidence);
       RunSettings settings = settings_of_seed(result.seed);
@@ -381,7 +379,7 @@ class Campaign {
   ScenarioFile scenario_;
   std::optional<std::chrono::nanoseconds> time_;
   std::string saved_failure_note_;
-  std::optional<ProgressBar> bar_;
+  std::optional<CampaignProgress> bar_;
   CampaignReport report_;
   /// Counted apart: thin runs, of which a long campaign has some, must not crowd out a violation's seed.
   std::uint64_t violations_ = 0;
@@ -502,7 +500,9 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
   }
   if (scenarios->size() > 1) fmt::print(asked.out, "{}", total_text(reports));
   has_written_all = write_page_of_evidence(asked, reports) && has_written_all;
-  return write_results(subject, asked, reports, marks) && has_written_all ? exit_code(reports) : kCannotWrite;
+  has_written_all = write_results(subject, asked, reports, marks) && has_written_all;
+  fmt::print(asked.out, "{}", result_line(reports));
+  return has_written_all ? exit_code(reports) : kCannotWrite;
 }
 
 std::vector<Option> results_options(AskedToRun& asked) {

@@ -8,8 +8,8 @@
 
 namespace pawl::sim {
 
-void tell_verdict(std::FILE* out, const Invocation& invocation, const RunResult& result) {
-  fmt::print(out, "{}", verdict_text(invocation, result));
+void tell_verdict(std::FILE* out, const Invocation& invocation, const RunResult& result, bool is_brief) {
+  fmt::print(out, "{}", verdict_text(invocation, result, is_brief));
   std::fflush(out);
 }
 

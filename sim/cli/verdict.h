@@ -13,7 +13,8 @@
 namespace pawl::sim {
 
 /// Prints what is wrong with the run, if anything is, for people who read `out`.
-void tell_verdict(std::FILE* out, const Invocation& invocation, const RunResult& result);
+void tell_verdict(std::FILE* out, const Invocation& invocation, const RunResult& result,
+                  bool is_brief = false);
 
 /// Writes the evidence of the run of `settings`, which `invocation` replays, into the folder that `place`
 /// names, with what is known beyond it, and tells where it is, or why it is not. Returns the folder; empty:

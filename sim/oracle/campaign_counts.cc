@@ -25,8 +25,6 @@ std::string fault_warning(const CountSum& counts) {
   if (counts.total(Counted::RunsWithoutFaults) > 0)
     return "the scenario has no faults; add fault blocks, or pass --nemesis all or --each-site";
   const std::uint64_t length = counts.total(Counted::FaultMs);
-  if (length > 0 && !counts.of(Counted::Faults).empty() && counts.total(Counted::Faults) == 0)
-    return "no fault struck; run more seeds, or make the faults more frequent or the drivers longer";
   const std::uint64_t unavailable = counts.total(Counted::UnavailableMs);
   if (length == 0 || 2 * unavailable <= length) return {};
   return fmt::format(
@@ -39,10 +37,22 @@ std::string fault_warning(const CountSum& counts) {
 
 std::string never_succeeded(const CountSum& counts) {
   for (const PropertyTally& property : property_tallies(counts))
-    if (property.is_missed) return fmt::format("the property \"{}\" was never reached", property.name);
+    for (const Count& required : counts.of(Counted::PropertyRequired))
+      if (property.is_missed && required.name == property.name)
+        return fmt::format("the property \"{}\" was never reached; {}", property.name, required.example);
   for (const Count& count : counts.of(Counted::SuccessfulCalls))
     if (count.total == 0) return fmt::format("no {} call ever succeeded", count.name);
   return {};
+}
+
+std::string never_struck(const CountSum& counts) {
+  if (counts.total(Counted::RunsMeantToHaveFaults) == 0 ||
+      counts.total(Counted::Faults) + counts.total(Counted::Holds) > 0)
+    return {};
+  const std::vector<Count> aimless = counts.of(Counted::AimlessFaults);
+  return "no fault struck; " + (aimless.empty()
+                                    ? "run more seeds, or make the faults more frequent or the drivers longer"
+                                    : aimless.front().example + ", so choose other faults");
 }
 
 std::string rarely_answered(const CountSum& counts) {
@@ -64,12 +74,17 @@ std::string evidence_summary(const CountSum& counts) {
   std::string line = "checked " + text("call", Counted::AnsweredCalls);
   if (counts.total(Counted::EndedCommands) > 0) line += " and " + text("exit code", Counted::EndedCommands);
   line += " under " + text("fault", Counted::Faults);
+  if (const std::uint64_t holds = counts.total(Counted::Holds); holds > 0)
+    line += fmt::format(" and {} hold{}", holds, holds == 1 ? "" : "s");
   if (counts.total(Counted::Runs) > 0) line += " in " + text("run", Counted::Runs);
   if (!counts.of(Counted::Failovers).empty()) line += "; " + text("failover", Counted::Failovers);
   if (counts.total(Counted::Restarts) > 0)
     line += fmt::format("; {} after a server's own exit", text("restart", Counted::Restarts));
   for (const Count& aimless : counts.of(Counted::AimlessFaults))
-    if (counts.total(Counted::Faults, aimless.name) == 0) line += "; " + aimless.example;
+    if (counts.total(Counted::Faults, aimless.name) + counts.total(Counted::Holds, aimless.name) == 0)
+      line += "; " + aimless.example;
+  for (const Count& restarts : counts.of(Counted::Restarts))
+    if (!restarts.example.empty()) return line + "; " + restarts.example;
   return line;
 }
 

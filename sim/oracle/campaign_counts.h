@@ -13,6 +13,8 @@ namespace pawl::sim {
 std::string never_succeeded(const CountSum& counts);
 /// Names a kind of call that was almost never answered. It is empty if there is none.
 std::string rarely_answered(const CountSum& counts);
+/// Returns a reason if runs were meant to have faults and none struck.
+std::string never_struck(const CountSum& counts);
 /// The calls, commands, faults, runs, failovers and restarts, in one line. It is empty unless the runs are of
 /// real programs.
 std::string evidence_summary(const CountSum& counts);

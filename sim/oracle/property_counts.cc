@@ -25,6 +25,10 @@ std::vector<PropertyTally> property_tallies(const CountSum& counts) {
                        total(Counted::PropertyKnown) > 0,
                        total(Counted::PropertyRequired) > 0 && held.total + failed == 0});
   }
+  for (const Count& answers : counts.of(Counted::PropertyAnswers))
+    if (const auto tally = std::ranges::find(tallies, answers.name, &PropertyTally::name);
+        tally != tallies.end())
+      tally->answers = answers.total;
   std::ranges::sort(tallies, {},
                     [](const PropertyTally& each) { return std::pair(!each.is_named, each.name); });
   return tallies;
@@ -37,10 +41,13 @@ std::string_view property_status(const PropertyTally& tally) {
 
 std::string property_runs_text(const PropertyTally& tally, std::uint64_t runs) {
   const std::uint64_t rest = runs - std::min(runs, tally.held + tally.failed);
-  return fmt::format("held in {} of {} runs{}{}{}", tally.held, runs,
-                     tally.failed == 0 ? "" : fmt::format(", failed in {}", tally.failed),
-                     rest == 0 ? "" : fmt::format(", not reached in {}", rest),
-                     tally.is_known && tally.failed == 0 ? "; it is marked as a known failure" : "");
+  return fmt::format(
+      "held in {} of {} runs{}{}{}{}", tally.held, runs,
+      tally.failed == 0 ? "" : fmt::format(", failed in {}", tally.failed),
+      rest == 0 ? "" : fmt::format(", not reached in {}", rest),
+      tally.answers ? fmt::format("; it answered {} time{}", *tally.answers, tally.answers == 1 ? "" : "s")
+                    : "",
+      tally.is_known && tally.failed == 0 ? "; it is marked as a known failure" : "");
 }
 
 std::string property_table(const CountSum& counts, std::uint64_t runs) {

@@ -2,6 +2,7 @@
 // What the runs of real programs say about their properties.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,8 @@ struct PropertyTally {
   bool is_known = false;
   /// It must be reached, and no run has.
   bool is_missed = false;
+  /// How often its command or query gave an answer. Other properties have no value.
+  std::optional<std::uint64_t> answers{};
 };
 /// The user's properties come first.
 std::vector<PropertyTally> property_tallies(const CountSum& counts);

@@ -51,7 +51,7 @@ add_sources(rest properties evaluation property_schedule)
 add_sources(rest plan actions cluster run_style)
 add_sources(rest service driver_history http_calls leader_watch member_watch members service_watch)
 add_sources(rest faults fault_mix fault_scheduler run_holds site_table site_triggers)
-add_sources(rest run phases test_composer)
+add_sources(rest run member_stops phases test_composer)
 add_sources(rest roles client_role command_role host_faults node_role operated_role properties_role request_sites role server_role
             test_commands tool_role traffic workload_run)
 add_sources(rest system program_plan run_results system)

@@ -87,7 +87,8 @@ void CampaignSum::add(const RunResult& result) {
 }
 
 std::string CampaignSum::doubt() const {
-  for (const std::string& reason : {floors.below(), never_succeeded(counts), rarely_answered(counts)})
+  for (const std::string& reason :
+       {floors.below(), never_succeeded(counts), rarely_answered(counts), never_struck(counts)})
     if (!reason.empty()) return reason;
   return {};
 }

@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "sim/base/strings.h"
+#include "sim/oracle/builtin.h"
 #include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/property_counts.h"
 #include "sim/run/coverage_report.h"
@@ -23,22 +24,43 @@ std::string with_commas(std::uint64_t number) {
   return text;
 }
 
-}  // namespace
-
-std::string replay_command(const Invocation& invocation, std::uint64_t seed) {
+std::string command_for(std::string_view verb, const Invocation& invocation, std::uint64_t seed) {
   const std::string scenario = invocation.arguments.empty() ? " " + shell_word(invocation.scenario) : "";
-  std::string command = fmt::format("{} replay{} --seed {}", shell_word(invocation.program), scenario, seed);
+  std::string command =
+      fmt::format("{} {}{} --seed {}", shell_word(invocation.program), verb, scenario, seed);
   if (!invocation.choices.empty()) command += " --choices " + shell_word(invocation.choices);
   if (!invocation.oracles_off.empty()) command += " --oracles-off " + shell_word(invocation.oracles_off);
   if (!invocation.at_site.empty()) command += " --at-site " + shell_word(invocation.at_site);
   return invocation.arguments.empty() ? command : command + " " + invocation.arguments;
 }
 
+std::string explanation_lines(const Invocation& invocation, std::uint64_t seed, const Violation& violation) {
+  std::string lines = violation.rule.empty() ? "" : fmt::format("  rule: {}\n", violation.rule);
+  if (!violation.last_fault.empty()) lines += fmt::format("  fault: {}\n", single_line(violation.last_fault));
+  // A list of choices is what the minimiser leaves, and it cannot shrink a run that does not repeat.
+  if (violation.is_known || !invocation.choices.empty() || violation.oracle == kDeterminismRule.name)
+    return lines;
+  return lines + fmt::format("  next: shrink it with `{}`\n", command_for("minimize", invocation, seed));
+}
+
+}  // namespace
+
+std::string replay_command(const Invocation& invocation, std::uint64_t seed) {
+  return command_for("replay", invocation, seed);
+}
+
+std::string brief_message_of(Violation violation) {
+  constexpr std::size_t kOutputSizeMax = 500;
+  if (violation.output.size() > kOutputSizeMax) violation.output = "; its last output is in the evidence";
+  if (!violation.gaps.empty()) violation.gaps = "; the evidence lists what the simulator did not provide";
+  return message_of(violation);
+}
+
 bool is_good(const RunResult& result) {
   return !result.violation && result.unknown.empty() && below(result.floors).empty();
 }
 
-std::string verdict_text(const Invocation& invocation, const RunResult& result) {
+std::string verdict_text(const Invocation& invocation, const RunResult& result, bool is_brief) {
   if (is_good(result)) return {};
   const std::string command = fmt::format("  replay: {}\n", replay_command(invocation, result.seed));
   if (!result.violation && !result.unknown.empty())
@@ -47,10 +69,11 @@ std::string verdict_text(const Invocation& invocation, const RunResult& result) 
     return fmt::format("LOW       seed {}: too little activity: {}\n{}", result.seed, below(result.floors),
                        command);
   const Violation& violation = *result.violation;
-  return fmt::format("{} seed {}: {} at step {} ({}.{:03} s): {}\n{}",
+  return fmt::format("{} seed {}: {} at step {} ({}.{:03} s): {}\n{}{}",
                      violation.is_known ? "KNOWN    " : "VIOLATION", result.seed, violation.oracle,
                      violation.step, violation.at.ns / 1'000'000'000, violation.at.ns / 1'000'000 % 1000,
-                     printable_text(message_of(violation)), command);
+                     printable_text(is_brief ? brief_message_of(violation) : message_of(violation)), command,
+                     explanation_lines(invocation, result.seed, violation));
 }
 
 std::string summary_text(const std::string& scenario_path, const CampaignSum& sum, Cost cost) {

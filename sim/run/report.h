@@ -29,8 +29,13 @@ std::string replay_command(const Invocation& invocation, std::uint64_t seed);
 /// Whether nothing is wrong with a run: it is not violated, could be judged, and is not thin.
 bool is_good(const RunResult& result);
 
-/// Two lines: what is wrong, and the command that replays it. Empty if the run is good.
-std::string verdict_text(const Invocation& invocation, const RunResult& result);
+/// The message of a violation whose evidence has the details. It leaves out the gaps of the simulator, and
+/// a long output.
+std::string brief_message_of(Violation violation);
+
+/// Says what is wrong, and the command that replays it. A violation also gets its rule, the fault before it
+/// and the next step. It is empty if the run is good.
+std::string verdict_text(const Invocation& invocation, const RunResult& result, bool is_brief = false);
 
 /// What a campaign cost: by the clock on the wall, and of the processor's time, all threads together.
 struct Cost {

@@ -266,6 +266,7 @@ void add_drivers(const proto::Driver& driver, Cluster& cluster, ImageStore& imag
                                     images));
     cluster.hosts.back().environment = read_environment(driver.env());
     cluster.hosts.back().is_endless = is_endless;
+    cluster.hosts.back().has_model = driver.has_model();
     cluster.hosts.back().time_limit = time_limit_of(driver);
   }
 }

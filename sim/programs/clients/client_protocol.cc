@@ -190,6 +190,10 @@ std::expected<Message, std::string> ClientProtocol::answer_of(const Message& req
   }
 }
 
+std::string member_question_line(const std::string& server) {
+  return Json{{"workload", "member"}, {"f", "ask"}, {"server", server}}.dump();
+}
+
 std::string bulk_write_line(std::uint64_t number, const std::string& server) {
   return fmt::format(R"({{"f":"write","key":{},"server":"{}","value":"{}","workload":"register"}})",
                      kFirstBulkKey + number % kBulkKeys, server, padding(number, kBulkWriteSize));

@@ -147,6 +147,7 @@ void FaultScheduler::begin_action(std::uint32_t host) {
   if (std::exchange(fault.progress, Fault::Progress::Begun) == Fault::Progress::Begun) return;
   const OperatorAction& action = *open_action(fault);
   const HostSetup& setup = parts_.cluster.hosts[host];
+  has_begun_action_ = true;
   parts_.members.set(action.removes, action.is_live ? Membership::Leaving : Membership::Removed);
   if (!action.removes.empty()) parts_.members.count_change();
   if (!setup.is_tool || !action.removes.empty()) on_server_stop();
@@ -176,6 +177,14 @@ std::size_t FaultScheduler::stop_count(std::uint32_t host) const {
     return action != nullptr && fault.progress == Fault::Progress::Over && !(*action)->is_live &&
            fault.target.hosts.front() == host;
   }));
+}
+
+bool FaultScheduler::has_plans() const {
+  return std::ranges::any_of(faults_, [&](const Fault& fault) {
+    if (std::holds_alternative<Moment>(fault.trigger))
+      return !parts_.cluster.hosts[fault.target.hosts.front()].is_tool;
+    return !std::holds_alternative<GivenVisit>(fault.trigger);
+  });
 }
 
 void FaultScheduler::add_counts(std::vector<Count>& counts) const {

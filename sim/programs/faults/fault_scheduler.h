@@ -97,6 +97,7 @@ class FaultScheduler final : public FaultGuide {
   void complete_action(std::uint32_t host);
   /// How many actions have stopped the server of this host.
   std::size_t stop_count(std::uint32_t host) const;
+  bool has_begun_action() const { return has_begun_action_; }
   bool has_actions_left() const { return actions_left_ > 0; }
 
   /// The end of the warm-up. It is kSimNever before the drivers start.
@@ -122,6 +123,8 @@ class FaultScheduler final : public FaultGuide {
   const SiteTable& sites() const { return sites_; }
   /// As RunResult::kills_by_site.
   std::string kills_by_site() const;
+  /// Whether the run was meant to have a fault that a timer, a drawn site or an action on a server brings.
+  bool has_plans() const;
   /// Adds the faults that were planned, and those that had nothing to strike.
   void add_counts(std::vector<Count>& counts) const;
 
@@ -156,6 +159,7 @@ class FaultScheduler final : public FaultGuide {
   std::uint64_t timed_count_ = 0;
   std::optional<std::uint64_t> stand_in_turn_;
   SiteTable sites_;
+  bool has_begun_action_ = false;
   bool has_given_ = false;
   bool has_given_faults_ = false;
   bool is_listing_ = false;

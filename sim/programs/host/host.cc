@@ -372,7 +372,7 @@ bool Host::may_leave() {
 
 void Host::judge_exit(const ProcessOutput& output) {
   if (may_leave()) {
-    record_.restart_count += is_retiring_ ? 0 : 1;
+    if (!is_retiring_) count_restart(output);
     // A new start of the host would empty the cache, and hide a recovery that trusts it.
     if (!is_retiring_ && !has_corrupt_files_ && machine_.directory().has_failed_pages())
       return restart_at(now_ + kRestartAfterFailedSync.ns);
@@ -381,7 +381,7 @@ void Host::judge_exit(const ProcessOutput& output) {
   }
   if (was_terminated()) return;
   if (setup_.restart_delay && own_exit_count_++ < setup_.service.restarts_max.value_or(UINT32_MAX)) {
-    ++record_.restart_count;
+    count_restart(output);
     const bool keeps_failing = setup_.service.backs_off && now_ < started_at_ + kHealthyRunTime.ns;
     restart_delay_ = std::max(*setup_.restart_delay,
                               keeps_failing ? std::min(restart_delay_ * 2, kRestartDelayMax) : Duration{});
@@ -392,6 +392,13 @@ void Host::judge_exit(const ProcessOutput& output) {
   if (output.exit_code == 0 && output.has_left_processes)
     violation.advice = "it seems to have gone into the background, but a server must stay in the foreground";
   fail_at_end({Obligation::Kind::Server}, std::move(violation));
+  // The run goes on if that failure is known, and the rest can only be judged with a running server.
+  step_.has_left = run_.findings().is_clean();
+}
+
+void Host::count_restart(const ProcessOutput& output) {
+  ++record_.restart_count;
+  if (record_.first_own_exit.empty()) record_.first_own_exit = output.end + record_.last_words();
 }
 
 void Host::fail_by_exit(Obligation obligation, const std::string& what) {

@@ -142,6 +142,7 @@ class Host {
   /// Of the first of these lines. The others may be quoted with it.
   void judge_line(std::span<const std::string> lines, bool is_of_check);
   void judge_runtime_report();
+  void count_restart(const ProcessOutput& output);
   /// Returns whether the line only tells a role or a state.
   bool read_hint(const std::string& line);
   void read_assertion(const std::string& line);

@@ -19,6 +19,8 @@ struct HostRecord {
   std::uint32_t start_count = 0;
   /// How often its server has exited unasked and was allowed to start again.
   std::uint32_t restart_count = 0;
+  /// How it exited the first time, with its last words.
+  std::string first_own_exit;
   /// Of the system calls that the supervisor saw.
   std::uint64_t call_count = 0;
   std::deque<std::string> recent_log;

@@ -121,6 +121,8 @@ struct HostSetup {
   bool is_client = false;
   /// A driver that need not reach its end, because it is only load or writes a history.
   bool is_endless = false;
+  /// The history judges this driver, whether or not it reaches its end.
+  bool has_model = false;
   /// It is the last of the servers, so that faults strike it, but runs only its actions and then `command`,
   /// which is the scenario's check.
   bool is_tool = false;

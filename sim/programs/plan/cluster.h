@@ -63,6 +63,8 @@ struct DriverWorkload {
   std::uint32_t driver_count = 0;
   /// The scenario has set driver_count.
   bool has_fixed_count = false;
+  /// The client can ask one member directly.
+  bool has_shipped_client = false;
 };
 
 /// As Mix in sim/scenario.proto.

@@ -17,6 +17,8 @@ enum class Phase : std::uint8_t {
   Recovering,
   /// The drivers must be answered again.
   Serving,
+  /// In some runs, each member is stopped in turn, and the others must serve.
+  StoppingMembers,
   /// The workload makes its final reads.
   Recovered,
   /// The drivers run to their end.

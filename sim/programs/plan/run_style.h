@@ -30,6 +30,11 @@ struct RunStyle {
   Duration outage{};
   /// What the minimiser has left of the run.
   Needs needs{};
+  /// The network loses or delays messages, or threads stall. Such faults are not recorded one by one.
+  bool has_background_faults = false;
+  /// Whether each member is stopped in turn after the recovery. A trial is the run without faults that shows
+  /// whether the servers bear that at all.
+  enum class MemberStops : std::uint8_t { None, Trial, Judged } member_stops = MemberStops::None;
 
   /// For the summary.
   std::string_view name() const;

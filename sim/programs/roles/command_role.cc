@@ -22,8 +22,7 @@ class CommandRole : public Role {
   void on_end(Slot, const ProcessOutput& output) override {
     state_.is_done = true;
     // The status of a test suite that is cut short is no verdict. The run is unknown instead.
-    end_command(output, output.end,
-                host_.was_terminated() && state_.was_cut_short && run_.phases.is_only_judge(index_));
+    end_command(output, output.end, host_.was_terminated() && state_.was_cut_short && !setup_.has_model);
   }
 
  private:

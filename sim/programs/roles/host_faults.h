@@ -39,7 +39,10 @@ class HostFaults final : public SiteObserver {
   bool on_interruption(std::string_view what);
 
   /// No program may run.
-  bool is_halted() const { return kill_ || power_cut_ || paused_until_ != kSimNever; }
+  bool is_halted() const {
+    return kill_ || power_cut_ || paused_until_ != kSimNever ||
+           (run_.cluster.nodes && run_.stops.keeps_down(index_));
+  }
   void end_pause() { paused_until_ = kSimNever; }
   /// If the programs are to be killed: the time until they start again.
   std::optional<Duration> take_kill() { return std::exchange(kill_, std::nullopt); }

@@ -40,15 +40,20 @@ class ServerRole final : public OperatedRole {
 
   void direct_server() {
     const Membership membership = run_.members.of(index_);
-    if (membership == Membership::Gone && host_.is_running() && stop()) state_.is_done = false;
-    if (membership == Membership::Awaited || membership == Membership::Gone) return;
+    const bool must_stop = membership == Membership::Gone || run_.stops.keeps_down(index_);
+    if (must_stop && (!host_.is_running() || stop())) state_.is_done = false;
+    if (must_stop || membership == Membership::Awaited) return;
     if ((membership == Membership::Removed && !host_.is_running()) || !keep_running()) return;
     state_.has_come_up = state_.has_come_up || host_.has_come_up();
     if (is_in_action()) return;
-    if (!state_.is_done && (run_.phase() == Phase::Starting || run_.phase() == Phase::Recovering))
+    const Phase phase = run_.phase();
+    if (!state_.is_done &&
+        (phase == Phase::Starting || phase == Phase::Recovering || phase == Phase::StoppingMembers))
       state_.is_done = host_.check_readiness();
     state_.was_ready = state_.was_ready || state_.is_done;
-    if (run_.phase() == Phase::Driving && run_.style.kind != RunStyle::Kind::Calm) host_.probe_leader();
+    if ((phase == Phase::Driving && run_.style.kind != RunStyle::Kind::Calm) ||
+        (phase == Phase::StoppingMembers && state_.is_done))
+      host_.probe_leader();
   }
 
   void on_end(Slot slot, const ProcessOutput& output) override {

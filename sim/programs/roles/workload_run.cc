@@ -119,7 +119,9 @@ WorkloadRun::WorkloadRun(RunParts& parts, const PlainPlan& plan, Stream& choices
 std::vector<std::uint32_t> WorkloadRun::members() const {
   std::vector<std::uint32_t> nodes;
   for (std::uint32_t node = 0; node < setup.servers.size(); ++node)
-    if (run.members.is_member(run.cluster.index_of(setup.servers[node]))) nodes.push_back(node);
+    if (const std::uint32_t host = run.cluster.index_of(setup.servers[node]);
+        run.members.is_member(host) && !run.stops.keeps_down(host))
+      nodes.push_back(node);
   if (nodes.empty()) nodes.push_back(0);
   return nodes;
 }
@@ -203,7 +205,7 @@ void WorkloadDriver::take_turn() {
   if (!is_served) {
     // Its own server may have been demoted or removed, so after the faults a client also tries the others.
     if (members.size() > 1 && !workload_->run.phases.is_service_excused() &&
-        service.is_overdue(client_time()))
+        (service.is_overdue(client_time()) || workload_->run.phase() == Phase::StoppingMembers))
       workload_->generator->perform(
           *this, members[(own + 1 + detour_count_++ % (members.size() - 1)) % members.size()]);
     return;
@@ -227,7 +229,8 @@ void WorkloadDriver::probe_nodes() {
   const Duration limit = workload_->first_success_time();
   workload_->faults_ended = run.now();
   for (std::uint32_t node = 0;; pause(kProbePause)) {
-    if (!workload_->generator->perform(*this, node)) node = (node + 1) % run.cluster.server_count;
+    if (run.stops.keeps_down(node) || !workload_->generator->perform(*this, node))
+      node = (node + 1) % run.cluster.server_count;
     const bool serves = workload_->serves_again;
     const bool is_late = run.now() > workload_->faults_ended + limit;
     if (is_late && !serves)
@@ -243,8 +246,33 @@ void WorkloadDriver::make_final_reads() {
   // A client that has never been served, such as one with a wrong password, says nothing about the servers.
   if (!workload_->doubt().empty()) return;
   workload_->generator->finish(*this);
+  for (const std::uint32_t node :
+       workload_->setup.has_shipped_client ? workload_->members() : std::vector<std::uint32_t>())
+    ask_directly(workload_->setup.servers[node]);
   if (workload_->run.cluster.nodes) workload_->generator->measure(workload_->run.traffic.performance);
   workload_->is_complete = true;
+}
+
+/// A client that fails over by itself would otherwise hide a member that never serves again.
+void WorkloadDriver::ask_directly(const std::string& server) {
+  RunParts& run = workload_->run;
+  const std::uint32_t host = run.cluster.index_of(server);
+  if (run.members.duty_of(host) != MemberDuty::Serves) return;
+  const SimTime deadline = run.now() + run.times.call();
+  std::string error;
+  for (; run.now() < deadline; pause(kSlowInterval)) {
+    const auto reply = ask(run.cluster.server_count + driver_ - 1, ClientLine{member_question_line(server)},
+                           workload_->timeout);
+    const Json answer = reply ? parse_object(std::get<ClientLine>(*reply).text).value_or(Json()) : Json();
+    if (member(answer, "type") == "ok") return;
+    error = reply ? text_of(member(answer, "error")) : "no answer";
+  }
+  Violation violation = violation_of_host(run.cluster.hosts[host], run.hosts[host], oracle::kRecovery,
+                                          "does not serve when it is asked directly");
+  violation.detail += fmt::format(", for {} ms after the faults; the last error: {}", in_ms(run.times.call()),
+                                  excerpt(error, 200));
+  violation.advice = "if it need not serve again, name it in `may_stay_passive`";
+  run.record.fail({Obligation::Kind::Member, server}, std::move(violation));
 }
 
 void WorkloadDriver::write_bulk(const std::string& server) {

@@ -92,6 +92,7 @@ class WorkloadDriver : public Connection {
   std::string name() const { return 'c' + std::to_string(driver_); }
   std::expected<Message, NoAnswer> exchange_message(std::uint32_t node, Message request);
   std::expected<Message, NoAnswer> exchange_line(const Message& request, std::string line);
+  void ask_directly(const std::string& server);
   void write_bulk(const std::string& server);
 
   WorkloadRun* workload_ = nullptr;

@@ -39,6 +39,7 @@ void RunPhases::advance() {
     acting ? await_actions(*acting) : await(HostSetup::Role::Server, Phase::Serving);
   }
   if (phase_ == Phase::Serving) await_service();
+  if (phase_ == Phase::StoppingMembers && run_.stops.advance()) enter(Phase::Recovered);
   if (phase_ == Phase::Finishing) await_ends_of_drivers();
   if (phase_ == Phase::Stopping) await(HostSetup::Role::Driver, Phase::Judging);
   if (phase_ == Phase::Judging && !first_unfinished_host(HostSetup::Role::Properties)) enter(Phase::Checking);
@@ -68,6 +69,7 @@ void RunPhases::enter(Phase phase) {
         run_.cluster.hosts[i].has_test_commands && machine != nullptr && !machine->network().is_listening(0))
       run_.members.set_only_client(i);
   if (phase == Phase::Serving) run_.service.begin_serving(run_.now());
+  if (phase == Phase::Recovered) recovered_at_ = run_.now();
   if (phase != Phase::Driving) return;
   run_.faults.begin_at(run_.now() + warmup_);
   run_.service.begin_faults(run_.faults.begin());
@@ -162,7 +164,7 @@ void RunPhases::await_service() {
                                      : Obligation{Obligation::Kind::Service},
                      std::move(violation));
   }
-  enter(Phase::Recovered);
+  enter(!failure && run_.stops.begin() ? Phase::StoppingMembers : Phase::Recovered);
 }
 
 void RunPhases::await_ends_of_drivers() {
@@ -189,14 +191,12 @@ void RunPhases::record_gaps() {
                     run_.hosts.front().gaps.text()));
   for (std::size_t i = 0; i < run_.hosts.size(); ++i) {
     const HostSetup& host = run_.cluster.hosts[i];
-    if (run_.hosts[i].was_cut_short && is_only_judge(i))
+    if (run_.hosts[i].was_cut_short && !host.has_model)
       leave_unjudged(
           {Driver, host.name},
-          fmt::format(
-              "{} was cut short {} ms after the servers had recovered, and nothing but its exit status "
-              "judges "
-              "the run; give its block a larger `timeout_ms`, or `endless: true` if it is only load{}",
-              host.name, in_ms(time_of(host)), run_.hosts[i].last_words()));
+          fmt::format("{} was cut short {} ms after the servers had recovered, so its exit status is not "
+                      "known; give its block a larger `timeout_ms`, or `endless: true` if it is only load{}",
+                      host.name, in_ms(time_of(host)), run_.hosts[i].last_words()));
     if (run_.hosts[i].unfinished_assertions > 0)
       leave_unjudged(
           {Rule, "assertions arrive whole"},
@@ -246,7 +246,8 @@ bool RunPhases::has_nothing_to_drive() const {
 
 bool RunPhases::take_news() {
   const bool have_members_changed = run_.members.take_news();
-  return std::exchange(has_news_, false) || have_members_changed;
+  const bool have_stops_changed = run_.stops.take_news();
+  return std::exchange(has_news_, false) || have_members_changed || have_stops_changed;
 }
 
 bool RunPhases::is_steady() const {
@@ -268,12 +269,16 @@ Duration RunPhases::time_to_next_look() const {
   return std::max(kUsual, time);
 }
 
-bool RunPhases::is_only_judge(std::size_t driver) const {
-  const auto checks = [](const HostSetup& host) {
-    return host.role == HostSetup::Role::Check || host.role == HostSetup::Role::Properties || host.is_tool;
-  };
-  return !run_.cluster.workload && run_.cluster.model.empty() && !run_.hosts[driver].has_asserted &&
-         std::ranges::none_of(run_.cluster.hosts, checks);
+SimTime RunPhases::calm_since() const {
+  const auto servers = std::span(run_.hosts).first(run_.cluster.server_count);
+  for (std::uint32_t i = 0; i < servers.size(); ++i)
+    if (!servers[i].is_done && run_.members.is_member(i) && !run_.cluster.hosts[i].is_tool) return kSimNever;
+  // Nothing shows when the effects of a fault are over, until the run has seen the service recover.
+  const bool was_disturbed =
+      !run_.record.events().faults.empty() || run_.faults.has_begun_action() ||
+      run_.style.has_background_faults || run_.holds.held_time().ns > 0 ||
+      std::ranges::any_of(servers, [](const HostState& host) { return host.start_count > 1; });
+  return was_disturbed ? recovered_at_ : SimTime{};
 }
 
 bool RunPhases::is_driven() const {

@@ -48,8 +48,9 @@ class RunPhases {
   bool is_steady() const;
   /// How long a client that waits for a later phase may sleep.
   Duration time_to_next_look() const;
-  /// Whether nothing but the exit status of this driver would show a failure.
-  bool is_only_judge(std::size_t driver) const;
+  /// Since when all servers have been ready, with no fault, action, restart or recovery under way. It is
+  /// kSimNever if that is not so now.
+  SimTime calm_since() const;
 
  private:
   void enter(Phase phase);
@@ -72,6 +73,7 @@ class RunPhases {
   RunParts& run_;
   Phase phase_ = Phase::Starting;
   SimTime phase_began_;
+  SimTime recovered_at_ = kSimNever;
   Duration warmup_;
   /// This is set only in a paced storm.
   std::optional<Duration> paced_length_;

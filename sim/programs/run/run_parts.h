@@ -3,6 +3,7 @@
 // them.
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "sim/programs/maelstrom/router.h"
 #include "sim/programs/properties/told_calls.h"
 #include "sim/programs/requests/conversation.h"
+#include "sim/programs/run/member_stops.h"
 #include "sim/programs/run/phases.h"
 #include "sim/programs/run/test_composer.h"
 #include "sim/programs/service/driver_history.h"
@@ -48,6 +50,8 @@ struct RunTraffic {
   Conversations conversations;
   /// The calls that have ended. They are kept only if the scenario states properties.
   std::vector<ToldCall> told_calls;
+  /// By the name of a stated property, how often it has answered.
+  std::map<std::string, std::uint64_t> property_answers;
   std::uint64_t bytes_to_drivers = 0;
   std::uint64_t connection_count = 0;
   /// Only nodes have these figures.
@@ -75,6 +79,7 @@ struct RunParts {
   TestComposer composer{};
   RunTraffic traffic{};
   MessageRouter router{cluster.server_count, traffic.performance};
+  MemberStops stops{*this};
   RunPhases phases{*this};
 
   SimTime now() const { return record.now(); }

@@ -64,6 +64,7 @@ void ServiceWatch::end_call(const OpenCall& call, const CallEvent& event, SimTim
   if (event.end != CallEnd::Done) kind.last_error = event.error;
   if (!is_answer) {
     kind.failures += call.began >= serving_begin_ ? 1 : 0;
+    kind.demand_failures += call.began >= demand_begin_ ? 1 : 0;
     kind.unanswered += call.began < faults_end_ ? 1 : 0;
     return;
   }
@@ -74,6 +75,35 @@ void ServiceWatch::end_call(const OpenCall& call, const CallEvent& event, SimTim
   kind.has_succeeded_again = kind.has_succeeded_again || !is_refusal;
   kind.refusals += is_refusal && call.began >= serving_begin_ ? 1 : 0;
   first_answer_ = std::min(first_answer_, now);
+  if (call.began < demand_begin_) return;
+  kind.has_met_demand = true;
+  first_demanded_answer_ = std::min(first_demanded_answer_, now);
+}
+
+void ServiceWatch::begin_demand(SimTime now) {
+  demand_begin_ = now;
+  first_demanded_answer_ = kSimNever;
+  for (auto& [function, kind] : kinds_) {
+    kind.has_met_demand = false;
+    kind.demand_failures = 0;
+  }
+}
+
+bool ServiceWatch::is_demand_met(SimTime now) const {
+  if (first_demanded_answer_ == kSimNever) return false;
+  const bool had_time = now - first_demanded_answer_ >= kOtherKindsTime;
+  return std::ranges::all_of(kinds_, [&](const auto& each) {
+    const Kind& kind = each.second;
+    return kind.has_met_demand || !kind.is_answered_again || (had_time && kind.demand_failures == 0);
+  });
+}
+
+std::string ServiceWatch::unmet_demand() const {
+  for (const auto& [function, kind] : kinds_)
+    if (kind.is_answered_again && !kind.has_met_demand && kind.demand_failures >= kFailuresToJudge)
+      return fmt::format("all {} tries of {} timed out or failed{}", kind.demand_failures, function,
+                         last_error_text(kind.last_error));
+  return {};
 }
 
 /// A driver's own history names no server, so the network must show which one a call went to.

@@ -63,6 +63,13 @@ class ServiceWatch {
   /// were still running.
   std::string doubt(const std::string& drivers, SimTime first_fault) const;
 
+  /// From now on, each kind of call that was answered after the faults must be answered once more.
+  void begin_demand(SimTime now);
+  bool is_demand_met(SimTime now) const;
+  /// Describes a kind of call that has failed often since then, and was never answered. It is empty if there
+  /// is none.
+  std::string unmet_demand() const;
+
   /// The clock of the faults then stands still once the drivers have waited for a second, for at most `most`
   /// in all.
   void stop_clock_in_outages(Duration most) { stopped_time_max_ = most; }
@@ -90,6 +97,9 @@ class ServiceWatch {
     std::uint64_t answered = 0;
     /// Without those that began after the faults, when the servers have their time for recovery.
     std::uint64_t unanswered = 0;
+    // These two are about the calls that began after begin_demand().
+    bool has_met_demand = false;
+    std::uint64_t demand_failures = 0;
   };
   struct OpenCall {
     std::string driver;
@@ -145,6 +155,8 @@ class ServiceWatch {
   SimTime faults_begin_ = kSimNever;
   SimTime faults_end_ = kSimNever;
   SimTime serving_begin_ = kSimNever;
+  SimTime demand_begin_ = kSimNever;
+  SimTime first_demanded_answer_ = kSimNever;
   Waits call_waits_;
   Waits byte_waits_;
   Duration stopped_time_max_{};

@@ -10,6 +10,23 @@ namespace {
 /// The world's own deadlines must not pass before those of the run, which can say more.
 constexpr Duration kNoLimit = seconds(1'000'000);
 
+/// Calm runs stop no member, so this leaves more than one seed in four.
+constexpr std::uint64_t kSeedsPerMemberStops = 3;
+constexpr const char* kMemberStopsChoice = "run.stops_members";
+
+bool lists_choice(const ChoiceList* list, const char* label) {
+  return list != nullptr && list->streams.contains(kSiteFaultStream) &&
+         list->streams.at(kSiteFaultStream).contains({label, 0});
+}
+
+/// Makes the plan that of a short run without faults.
+RunStyle plan_trial_of_stops(PlainPlan& plan) {
+  plan.faults.clear();
+  plan.network.loss_ppm = plan.network.straggle_ppm = 0;
+  plan.span.faults = seconds(1);
+  return {.member_stops = RunStyle::MemberStops::Trial};
+}
+
 /// Choices that a seed almost never leaves at 0, each of which halves some time. `full_length` halves only
 /// that of the faults, for runs that cannot be cut because only their final reads show the violation.
 void let_minimiser_shorten(RunPlan& plan, const Needs& needs, Stream& choices) {
@@ -70,9 +87,7 @@ void schedule_faults(ProgramPlan& plan, const RunSettings& settings, Stream& cho
   if (settings.lists_sites) faults.list_sites();
   leave_some_storms_to_requests(plan, choices);
   const ChoiceList* const list = settings.choices;
-  if (list != nullptr && list->streams.contains(kSiteFaultStream) &&
-      list->streams.at(kSiteFaultStream).contains({kOnlyNamedFaults, 0}) &&
-      choices.choose_at(kOnlyNamedFaults, 0, 2, 0) == 1)
+  if (lists_choice(list, kOnlyNamedFaults) && choices.choose_at(kOnlyNamedFaults, 0, 2, 0) == 1)
     plan.faults.clear();
   for (const FaultPlan& fault : plan.faults) faults.add(fault_of(fault, cluster));
   for (const SiteFault& fault : list != nullptr ? site_faults_in(*list) : std::vector<SiteFault>())
@@ -103,7 +118,9 @@ std::shared_ptr<RunParts> make_parts(const RunSource& source, const ProgramPlan&
       .times = {plan.span.recover, cluster.workload ? cluster.workload->final_timeout : std::nullopt,
                 style.outage},
       .actions =
-          plan_actions(cluster.actions, plan.span.faults, style.kind == RunStyle::Kind::Storm, choices),
+          style.member_stops == RunStyle::MemberStops::Trial
+              ? std::vector<PlannedAction>()
+              : plan_actions(cluster.actions, plan.span.faults, style.kind == RunStyle::Kind::Storm, choices),
       .host_options = {.core_directory = source.settings.core_directory,
                        .segment_size = static_cast<std::uint64_t>(
                            cluster.nodes ? kSegmentSizeKnob.otherwise : plan.knob(kSegmentSizeKnob.name)),
@@ -115,14 +132,29 @@ std::shared_ptr<RunParts> make_parts(const RunSource& source, const ProgramPlan&
 
 }  // namespace
 
+bool wants_member_stops(const Cluster& cluster, const RunSettings& settings) {
+  if (!can_stop_members(cluster) || !settings.at_site.empty()) return false;
+  return settings.choices != nullptr ? lists_choice(settings.choices, kMemberStopsChoice)
+                                     : settings.seed % kSeedsPerMemberStops == 0;
+}
+
 ProgramPlan draw_plan(const RunSource& source, Stream& choices) {
   const RunSettings& settings = source.settings;
   ProgramPlan plan{source.scenario.draw(choices)};
   // The runs of a seed with faults at given sites must all pass the same sites.
   const bool has_given_sites = source.cluster.site_faults || !settings.at_site.empty();
-  RunStyle style = has_given_sites ? RunStyle{} : draw_style(source.cluster, plan, choices);
-  if (style.stalls.ppm == 0)
+  const bool is_trial = source.member_stops == RunStyle::MemberStops::Trial;
+  RunStyle style = is_trial          ? plan_trial_of_stops(plan)
+                   : has_given_sites ? RunStyle{}
+                                     : draw_style(source.cluster, plan, choices);
+  if (style.stalls.ppm == 0 && !is_trial)
     style.stalls.ppm = static_cast<std::uint64_t>(plan.knob(kStallKnob.name)) * 1'000;
+  style.has_background_faults = style.stalls.ppm + plan.network.loss_ppm + plan.network.straggle_ppm > 0;
+  // The choice lets the minimiser drop the stops.
+  if (source.member_stops == RunStyle::MemberStops::Judged &&
+      (!source.cluster.nodes || plan.knob(kSilentNodesKnob.name) == 0) &&
+      choices.choose_at(kMemberStopsChoice, 0, 2, 1) == 1)
+    style.member_stops = source.member_stops;
   style.needs = Needs(choices);
   let_minimiser_shorten(plan, style.needs, choices);
   if (source.cluster.nodes || (style.kind == RunStyle::Kind::Calm && source.cluster.workload))
@@ -132,8 +164,9 @@ ProgramPlan draw_plan(const RunSource& source, Stream& choices) {
   RunParts& run = *plan.run;
   const Cluster& cluster = run.cluster;
   if (settings.trace || settings.story != nullptr) run.traffic.conversations.label_segments();
-  run.holds.draw({cluster, settings.seed, settings.choices, source.coverage, source.script, has_given_sites},
-                 choices);
+  if (!is_trial)
+    run.holds.draw(
+        {cluster, settings.seed, settings.choices, source.coverage, source.script, has_given_sites}, choices);
   run.composer.draw(cluster.test_templates, choices);
   plan.span.faults = run.phases.plan(plan.span.warmup, plan.span.faults);
   plan.hosts = static_cast<std::uint32_t>(cluster.hosts.size());

@@ -36,7 +36,11 @@ struct RunSource {
   /// These two are as in RunHolds::Source.
   Coverage* coverage = nullptr;
   const RunHolds::Script* script = nullptr;
+  RunStyle::MemberStops member_stops = RunStyle::MemberStops::None;
 };
+
+/// Whether this run stops each member in turn if the servers bear that.
+bool wants_member_stops(const Cluster& cluster, const RunSettings& settings);
 
 ProgramPlan draw_plan(const RunSource& source, Stream& choices);
 

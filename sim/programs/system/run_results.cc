@@ -79,7 +79,10 @@ void record_obligations(RunParts& run) {
 }
 
 /// Adds what a run without a violation counts for its campaign.
-void add_campaign_counts(const RunParts& run, std::vector<Count>& counts) {
+void add_campaign_counts(const RunParts& run, const RunSettings& settings, std::vector<Count>& counts) {
+  // A list of choices says itself which faults it needs.
+  if (run.faults.has_plans() && settings.choices == nullptr && !run.faults.was_setup_interrupted())
+    counts.push_back({Counted::RunsMeantToHaveFaults, "", 1});
   run.faults.add_counts(counts);
   run.holds.add_counts(counts);
   if (run.style.is_drawn) counts.push_back({Counted::Runs, std::string(run.style.name()), 1});
@@ -91,10 +94,13 @@ void add_campaign_counts(const RunParts& run, std::vector<Count>& counts) {
       counts.push_back({Counted::ShownLeaders, setup.name,
                         run.leaders.has_seen_leader_of(run.cluster.group_of(i)) ? 1U : 0U});
     counts.push_back({Counted::EndedCommands, "of " + setup.name, host.ended_commands});
-    if (host.was_cut_short && !run.phases.is_only_judge(i))
-      counts.push_back({Counted::UnfinishedDrivers, setup.name, 1});
+    if (host.was_cut_short && setup.has_model) counts.push_back({Counted::UnfinishedDrivers, setup.name, 1});
     if (i < run.cluster.server_count)
-      counts.push_back({Counted::Restarts, "of " + setup.name, host.restart_count});
+      counts.push_back({Counted::Restarts, "of " + setup.name, host.restart_count,
+                        host.first_own_exit.empty()
+                            ? ""
+                            : fmt::format("for example, in seed {} {} {}", settings.seed, setup.name,
+                                          host.first_own_exit)});
   }
   if (!run.faults.was_setup_interrupted()) run.service.add_counts(counts);
   // In the other runs a lack of faults, or of service, is intended.
@@ -134,7 +140,7 @@ void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool 
   save_files(run, settings,
              has_own_choices && !run.cluster.keep.empty() && !settings.stop_before_event && !settings.branch);
   record_obligations(run);
-  if (!result.violation) run.phases.record_gaps();
+  if (!result.violation || run.phase() == Phase::Done) run.phases.record_gaps();
   run.holds.record(run.cluster, plan.workload ? plan.workload->history.told() : run.traffic.history.calls(),
                    result.violation, run.record);
   RunEvents events = run.record.events();
@@ -152,9 +158,11 @@ void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool 
     result.counts.push_back({Counted::SiteFaults, site_id_text(entry.site.id), entry.fault_count});
     if (settings.lists_sites) result.sites.push_back(entry.site);
   }
+  for (const auto& [name, count] : run.traffic.property_answers)
+    result.counts.push_back({Counted::PropertyAnswers, name, count});
   result.kills_by_site = run.faults.kills_by_site();
   if (result.violation) return;
-  add_campaign_counts(run, result.counts);
+  add_campaign_counts(run, settings, result.counts);
   if (plan.workload) plan.workload->add_counts(result.counts);
 }
 

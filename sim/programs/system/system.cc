@@ -185,7 +185,8 @@ struct ProgramSystem : PlainSystem<ProgramSystem> {
 
   static bool is_ready_for_faults(const Plan& plan) { return plan.run->now() >= plan.run->faults.begin(); }
   static bool takes_news_for_hosts(const Plan& plan) {
-    return plan.run->phases.take_news() && !plan.run->cluster.nodes;
+    return plan.run->phases.take_news() &&
+           (!plan.run->cluster.nodes || plan.run->style.member_stops != RunStyle::MemberStops::None);
   }
   static bool have_clients_ended(const Plan& plan) { return plan.run->phases.has_nothing_to_drive(); }
   static std::function<void(Session&)> script(const ClientPlan&);
@@ -390,6 +391,8 @@ void ProgramSystem::tell_step(Trace& trace, SimTime at, HostId id, const Node& n
 struct RunnerState {
   StackPool stacks;
   std::map<std::string, SpareDirectory> directories;
+  /// The result of the trial, which is the same for all seeds.
+  std::optional<bool> bears_member_stops;
 };
 
 /// Makes one run, and leaves its parts in `plan`.
@@ -399,23 +402,48 @@ RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan&
                              source.settings, stacks);
   RunResult result = world.run();
   // The hosts must still have their power for this.
-  complete_result(plan, source.settings, source.settings.choices == source.scenario.choices(), result);
+  const bool is_trial = source.member_stops == RunStyle::MemberStops::Trial;
+  complete_result(plan, source.settings, !is_trial && source.settings.choices == source.scenario.choices(),
+                  result);
   return result;
 }
 
+/// Whether a run without faults passes if each member is stopped in turn.
+bool bears_member_stops(const PlainScenario& scenario, const Cluster& cluster, const RunSettings& outer,
+                        RunnerState& state) {
+  if (state.bears_member_stops) return *state.bears_member_stops;
+  RunSettings settings;
+  // The step timeout needs the progress, but nobody else may see it.
+  if (can_discard_reported_run()) settings.progress = outer.progress;
+  ProgramPlan plan;
+  const RunResult result = perform(
+      {scenario, cluster, settings, state.directories, nullptr, nullptr, RunStyle::MemberStops::Trial},
+      state.stacks, plan);
+  discard_reported_run();
+  return state.bears_member_stops.emplace(!result.violation && result.unknown.empty() &&
+                                          plan.run->stops.were_all_borne());
+}
+
 /// A program that reads its own code can see breakpoints. So a run that has set any is made again if it fails
-/// or leaves core files, with the same holds but with debug registers instead. Only that attempt counts.
+/// or leaves core files, with the same holds but with debug registers instead. A failure counts only if it
+/// comes back.
 RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, RunSettings settings,
                        RunnerState& state, Coverage* coverage) {
   const bool is_trial = settings.choices != nullptr && settings.story == nullptr && !settings.trace;
   if (settings.choices == nullptr) settings.choices = scenario.choices();
+  const auto stops =
+      wants_member_stops(cluster, settings) && bears_member_stops(scenario, cluster, settings, state)
+          ? RunStyle::MemberStops::Judged
+          : RunStyle::MemberStops::None;
   RunHolds::Script script;
+  std::optional<Violation> first_failure;
   {
     ProgramPlan first;
-    RunResult result =
-        perform({scenario, cluster, settings, state.directories, coverage}, state.stacks, first);
+    RunResult result = perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops},
+                               state.stacks, first);
     if (!first.run->holds.has_changed_code()) return result;
     script = first.run->holds.script();
+    first_failure = result.violation;
     // A search begins with a failure that counts. It needs only the evidence of the small runs that it
     // records.
     const bool is_small = std::ranges::all_of(
@@ -430,7 +458,14 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
   if (!settings.core_directory.empty() && settings.core_host.empty())
     remove_core_files(settings.core_directory);
   ProgramPlan second;
-  return perform({scenario, cluster, settings, state.directories, nullptr, &script}, state.stacks, second);
+  RunResult result = perform({scenario, cluster, settings, state.directories, nullptr, &script, stops},
+                             state.stacks, second);
+  if (first_failure && !first_failure->is_known && !result.violation && result.unknown.empty())
+    result.unknown = single_line(fmt::format(
+        "a failure vanished when the run was repeated without breakpoints in the code; if the program reads "
+        "its own code, pass --holds 0 or narrow the holds with --hold-in; it was: {}",
+        message_of(*first_failure)));
+  return result;
 }
 
 }  // namespace

@@ -91,6 +91,14 @@ std::string sentence_of(const StruckFault& fault) {
 
 }  // namespace
 
+std::string last_fault_before(std::span<const StruckFault> faults, SimTime time) {
+  using enum StruckFault::Source;
+  for (const StruckFault& fault : std::views::reverse(faults))
+    if (fault.at <= time && (fault.source == Timer || fault.source == Site || fault.source == Action))
+      return sentence_of(fault);
+  return "No fault struck before it";
+}
+
 std::vector<std::string> likely_causes(std::span<const StruckFault> faults, const Violation& violation) {
   std::vector<std::string> sentences;
   const FaultList at_values = faults_at_values(faults, violation);

@@ -15,5 +15,7 @@ inline constexpr std::size_t kHoldsExplainedMax = 8;
 
 /// Returns Violation::faults.
 std::vector<std::string> likely_causes(std::span<const StruckFault> faults, const Violation& violation);
+/// Returns a sentence about the latest fault up to that time. It ignores holds and losses.
+std::string last_fault_before(std::span<const StruckFault> faults, SimTime time);
 
 }  // namespace pawl::sim::external

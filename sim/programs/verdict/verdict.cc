@@ -65,9 +65,11 @@ Violation violation_of(const RunEvents& run, const Observation& failure, const J
   const bool has_named =
       std::ranges::any_of(judgements, [](const auto& each) { return each.first.kind == Property; });
   const Obligation::Kind kind = failure.obligation.kind;
-  const bool can_be_disabled = kind == Driver || kind == Property || kind == Rule || kind == Command;
-  violation.hides_others =
-      can_be_disabled && !failure.violation.oracle.empty() && (has_named || violation.is_known);
+  const bool leaves_service_intact = kind == Driver || kind == Property || kind == Rule || kind == Command;
+  // The world's own oracles do not know the names of properties.
+  const bool can_be_disabled = !failure.violation.oracle.empty();
+  violation.hides_others = can_be_disabled && (violation.is_known || (has_named && leaves_service_intact));
+  violation.last_fault = last_fault_before(run.faults, violation.at);
   return violation;
 }
 
@@ -79,19 +81,31 @@ std::string unknown_of(const RunEnd& end, const Judgements& judgements) {
   return missing == judgements.end() ? "" : missing->second.reason;
 }
 
+/// Says what a campaign lacks if none of its runs judges the obligation.
+std::string remedy_for(const Judgement& judgement, const Verdict& verdict) {
+  if (judgement.is_missing) return judgement.reason;
+  if (!verdict.violation) return "run more seeds, or add load or faults that lead to it";
+  return fmt::format("the known failure {:?} ends each run before it; fix that first",
+                     verdict.violation->property);
+}
+
 void count_properties(const RunEvents& run, const std::vector<Observation>& observations, Verdict& verdict) {
-  const bool has_passed = !verdict.violation && verdict.unknown.empty() && !run.end.was_setup_interrupted;
+  // A run that fails or is unknown decides the campaign anyway.
+  const bool may_pass = (!verdict.violation || verdict.violation->is_known) && verdict.unknown.empty() &&
+                        !run.end.was_setup_interrupted;
   std::set<std::string> names(run.known_failures.begin(), run.known_failures.end());
   const auto add = [&](Counted what, const std::string& name, bool is_so) {
     verdict.counts.push_back({what, name, is_so ? 1U : 0U});
   };
   for (const Observation& seen : observations) {
     const std::string name = property_name(seen.obligation);
-    if (name.empty() || seen.type == Observation::Type::Unobserved) continue;
+    if (name.empty()) continue;
     names.insert(name);
     add(Counted::PropertyNamed, name, seen.obligation.kind == Obligation::Kind::Property);
     add(Counted::PropertyKnown, name, seen.is_allowed);
-    add(Counted::PropertyRequired, name, seen.type == Observation::Type::Required && has_passed);
+    const Judgement& judgement = verdict.judgements.at(seen.obligation);
+    if (may_pass && judgement.status == Judgement::Status::NotJudged)
+      verdict.counts.push_back({Counted::PropertyRequired, name, 1, remedy_for(judgement, verdict)});
   }
   // A property that stands for several obligations holds only if none of them is broken or missing.
   std::map<std::string, std::set<Judgement::Status>> statuses;
@@ -139,7 +153,9 @@ Verdict verdict_of(const RunEvents& run) {
     verdict.unknown = unknown_of(run.end, verdict.judgements);
   count_properties(run, observations, verdict);
   for (const StruckFault& fault : run.faults)
-    if (!verdict.violation && !fault.kind.empty()) verdict.counts.push_back({Counted::Faults, fault.kind, 1});
+    if (!verdict.violation && !fault.kind.empty())
+      verdict.counts.push_back(
+          {fault.source == StruckFault::Source::Hold ? Counted::Holds : Counted::Faults, fault.kind, 1});
   return verdict;
 }
 

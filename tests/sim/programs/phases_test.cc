@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
+
 #include "sim/programs/verdict/verdict.h"
 #include "tests/sim/programs/run_fixture.h"
 
@@ -116,6 +118,63 @@ TEST(Phases, AServiceThatStaysSilentAfterItsRestartIsAViolation) {
   EXPECT_EQ(run->phase(), Phase::Serving);
   run.wait(seconds(9));
   EXPECT_EQ(run.findings.violation().value().about, "no reply after the last restart");
+}
+
+/// Runs until the members are stopped, with a history of writes.
+void recover_with_stops(RunWithoutHosts& run, const std::function<void(CallEnd)>& write) {
+  run.begin_faults();
+  write(CallEnd::Done);
+  run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()});
+  run->phases.begin_recovery();
+  run.make_servers_ready();
+  write(CallEnd::Done);
+  run.wait(seconds(3));
+  ASSERT_EQ(run->phase(), Phase::StoppingMembers);
+}
+
+TEST(Phases, MembersAreStoppedInTurnAndTheLeaderLast) {
+  for (const bool serves : {true, false}) {
+    RunWithoutHosts run(small_cluster(), {.member_stops = RunStyle::MemberStops::Judged});
+    const auto write = [&](CallEnd end) {
+      run->service.on_call("c1", {.function = "write"}, run->now());
+      run->service.on_call("c1", {.end = end}, run->now());
+    };
+    run->leaders.on_lead("n1", 0, false);
+    recover_with_stops(run, write);
+    for (const std::uint32_t member : {1U, 2U, 0U}) {
+      run.wait(seconds(3));
+      ASSERT_TRUE(run->stops.keeps_down(member));
+      // A call does not count while the member is still running.
+      write(CallEnd::Done);
+      run->hosts[member].is_done = false;
+      run.wait({});
+      for (int i = 0; i < 3; ++i) write(CallEnd::Unknown);
+      run.wait(seconds(9));
+      ASSERT_TRUE(run->stops.keeps_down(member));
+      if (serves || member != 0) write(CallEnd::Done);
+      run.wait(seconds(1));
+      EXPECT_FALSE(run->stops.keeps_down(member));
+      run.make_servers_ready();
+    }
+    EXPECT_EQ(run->phase(), Phase::Recovered);
+    EXPECT_EQ(run->stops.were_all_borne(), serves);
+    EXPECT_EQ(run.findings.is_clean(), serves);
+  }
+}
+
+TEST(Phases, ARunIsCalmBeforeItsFirstFaultAndAfterItsRecovery) {
+  RunWithoutHosts run;
+  EXPECT_EQ(run->phases.calm_since(), kSimNever);
+  run.begin_faults();
+  EXPECT_EQ(run->phases.calm_since(), SimTime{});
+  run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()});
+  EXPECT_EQ(run->phases.calm_since(), kSimNever);
+  run->service.on_reply("c1", 0, run->now());
+  run->phases.begin_recovery();
+  run.make_servers_ready();
+  EXPECT_EQ(run->phases.calm_since(), run->now());
+  run->hosts[0].is_done = false;
+  EXPECT_EQ(run->phases.calm_since(), kSimNever);
 }
 
 }  // namespace

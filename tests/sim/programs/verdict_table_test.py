@@ -244,9 +244,9 @@ SLOW = (
          command="run --time-limit 15"),
     Case("a pass says what it rests on", PASS, faults=CRASHES, command="run",
          says=r"checked \d+ calls \(\d+ add, \d+ read\) under \d faults \(\d crash\)\n"),
-    Case("restarts are counted", PASS, r"; \d restarts? \(\d of n0\) after a server's own exit", command="run",
-         faults=FAILED_DISK),
-    Case("no fault strikes", PASS, "WARNING .*no fault struck", faults=fault("PAUSE", 9000, 1) + "faults_min: 0",
+    Case("restarts are counted", PASS, command="run", faults=FAILED_DISK,
+         says=r"; \d restarts? \(\d of n0\) after a server's own exit.*in seed 1 n0 exited .*Input/output error"),
+    Case("no fault strikes", UNKNOWN, "UNKNOWN: no fault struck", faults=fault("PAUSE", 9000, 1) + "faults_min: 0",
          command="run"),
     Case("a scenario asks for each site", VIOLATION, r"(?s)is lost.*--at-site crash@", "syncs = False", command="run",
          faults='each_site: true site_faults: "crash" site_visits: "last" site_filter: "write of"'),
@@ -305,7 +305,7 @@ class Slow(Table):
             with self.subTest(kind):
                 bare = "run s.textproto --no-evidence --oracles-off deterministic"
                 self.write_scenario(kind, Case("", PASS, "", workloads=IDS))
-                self.sim(bare, says="(?s)  1 of 16 seeds done.* 16 runs, 0 violations", one_seed=False)
+                self.sim(bare, says=r"(?s) 16 runs, 0 violations.*\nPASS: 16 runs\n", one_seed=False)
                 self.sim(f"{bare} --seed 3", says=" 1 runs, .* seed 3,")
                 self.write_scenario(kind, Case("", PASS, "", "sys.stdin.readline(); sys.exit(3)"))
                 self.sim(bare, code=VIOLATION, says=" 1 runs, 1 violations", one_seed=False)

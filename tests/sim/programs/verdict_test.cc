@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/oracle/builtin.h"
+#include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/property_counts.h"
 #include "sim/programs/verdict/causes.h"
 #include "sim/programs/verdict/run_record.h"
@@ -190,6 +191,32 @@ TEST(Verdicts, ACampaignMustJudgeWhatIsRequired) {
                       Counted::PropertyRequired, "p"),
               0U);
   }
+}
+
+TEST(Verdicts, AKnownFailureDoesNotEndTheJudging) {
+  for (const bool is_of_world : {false, true}) {
+    Recorded run;
+    run.see(Type::Required, {Kind::Property, "p"});
+    is_of_world ? run.findings.violated("crash", "it throws") : run.see(Type::Broken, {Kind::Server});
+    EXPECT_FALSE(run.verdict({}).violation.value().hides_others);
+    const Verdict verdict = run.verdict({}, {"no server crashes"});
+    // The seed runs again without that property if it can. Otherwise the campaign misses the others.
+    EXPECT_EQ(verdict.violation.value().hides_others, !is_of_world);
+    CountSum sum;
+    sum.add(verdict.counts);
+    EXPECT_THAT(never_succeeded(sum), HasSubstr("\"p\" was never reached; the known failure"));
+  }
+}
+
+TEST(Verdicts, HoldsAreCountedApartAndAreNotTheLastFault) {
+  Recorded run;
+  run.record.add(StruckFault{Source::Timer, {}, "pause", "n1 got pause"});
+  run.record.add(StruckFault{Source::Hold, {}, "hold", "a thread was held"});
+  EXPECT_EQ(counted(run.verdict({}), Counted::Faults, "hold"), 0U);
+  EXPECT_EQ(counted(run.verdict({}), Counted::Holds, "hold"), 1U);
+  EXPECT_EQ(counted(run.verdict({}), Counted::Faults, "pause"), 1U);
+  run.see(Type::Broken, {Kind::Server});
+  EXPECT_EQ(run.verdict({}).violation.value().last_fault, "At 0.000 s, n1 got pause");
 }
 
 TEST(Verdicts, ADisabledOrAllowedFailureIsCountedAndStopsNothing) {

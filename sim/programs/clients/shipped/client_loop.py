@@ -41,6 +41,9 @@ class Client:
     def call(self, name: str, fields: dict[str, Any]) -> Any:
         return getattr(self, name)(**fields)
 
+    def ask_member(self, server: str) -> None:
+        """Raises unless this server itself serves. Only a client that chooses its server needs to ask."""
+
     def had_no_effect(self, error: BaseException) -> bool:
         """Whether a write that has raised this can never take effect. In doubt, say no."""
         return False
@@ -130,10 +133,14 @@ def serve(client: Client) -> None:
             connected_to = None
         try:
             with time_limit(TIMEOUT):
-                if connected_to is None:
-                    client.connect(server)
-                    connected_to = server
-                answer = {"type": "ok", "value": client.call(f"{workload}_{function}".replace("-", "_"), fields)}
+                answer: dict[str, Any] = {"type": "ok"}
+                if workload == "member":
+                    client.ask_member(server)
+                else:
+                    if connected_to is None:
+                        client.connect(server)
+                        connected_to = server
+                    answer["value"] = client.call(f"{workload}_{function}".replace("-", "_"), fields)
         except Refused as error:
             answer = {"type": "fail", "error": str(error)}
         except (Exception, TimedOut) as error:

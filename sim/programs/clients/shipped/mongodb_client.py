@@ -9,7 +9,7 @@ from typing import Any
 
 import pymongo  # type: ignore
 
-from client_loop import SERVERS, TIMEOUT, Client, new_parser, serve
+from client_loop import SERVERS, TIMEOUT, Client, Refused, new_parser, serve
 
 
 class MongoDb(Client):
@@ -32,6 +32,15 @@ class MongoDb(Client):
 
     def close(self) -> None:
         pass
+
+    def ask_member(self, server: str) -> None:
+        if not self.options.replica_set:
+            return
+        with pymongo.MongoClient(server, self.options.port, directConnection=True,
+                                 serverSelectionTimeoutMS=TIMEOUT * 600) as member:
+            state = member.admin.command("isMaster")
+        if not any(state.get(role) for role in ("ismaster", "secondary", "arbiterOnly")):
+            raise Refused("it is neither the primary nor a secondary")
 
     def had_no_effect(self, error: BaseException) -> bool:
         return isinstance(error, pymongo.errors.ServerSelectionTimeoutError)

@@ -64,6 +64,10 @@ class Pawl(Client):
     def close(self) -> None:
         self.watches.close()
 
+    def ask_member(self, server: str) -> None:
+        with pawl.Client([f"{server}:{self.port}"], timeout=TIMEOUT * 0.9) as member:
+            member.get("0")
+
     def had_no_effect(self, error: BaseException) -> bool:
         return isinstance(error, pawl.NotAppliedError)
 

@@ -10,7 +10,7 @@ import binascii
 import itertools
 import socket
 
-from client_loop import REPLICAS, TYPE_CHECKING, Client, new_parser, serve
+from client_loop import REPLICAS, TYPE_CHECKING, Client, Refused, new_parser, serve
 
 if TYPE_CHECKING:
     from typing import Any
@@ -141,6 +141,19 @@ class Redis(Client):
             address = host, int(port)
             self.close()
         self.ranges = [(0, SLOTS, address)]
+
+    def ask_member(self, server: str) -> None:
+        if not self.options.cluster and not self.options.sentinel:
+            return
+        try:
+            member = self.node_at((server, self.options.port))
+        except ConnectionRefusedError:
+            # A host may run only a Sentinel.
+            member = self.node_at((server, self.options.sentinel_port))
+        if self.options.cluster and "cluster_state:ok" not in member("CLUSTER", "INFO"):
+            raise Refused("it says that the cluster is down")
+        if "master_link_status:down" in member("INFO", "replication"):
+            raise Refused("it has no link to its primary")
 
     def node_of(self, key: str) -> Node:
         slot = binascii.crc_hqx((TAG[1:-1] if key.startswith(TAG) else key).encode(), 0) % SLOTS
