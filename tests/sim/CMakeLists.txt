@@ -72,6 +72,8 @@ external_test(sim_verdicts_test verdicts_test.py sim Quick)
 external_test(sim_verdicts_campaign verdicts_test.py campaign Slow)
 external_test(sim_verdict_table_test verdict_table_test.py sim Quick)
 external_test(sim_verdict_table_campaign verdict_table_test.py campaign Slow)
+external_test(sim_judging_test judging_test.py sim Quick)
+external_test(sim_judging_campaign judging_test.py campaign Slow Members)
 external_test(sim_clusters_test clusters_test.py sim Leaders.test_a_sign_aims_the_faults_and_without_one_they_go_round
               Kinds.test_an_outage_is_one_fault_with_slow_clients
               Actions.test_members_come_and_go_in_order_and_the_clients_follow)

@@ -25,7 +25,9 @@ Evaluation evaluation_of_command(const StatedProperty& property, const Json& ans
     throw CannotSimulate(fmt::format("the command of the property {:?} exited with status {}: {}",
                                      property.name, status, errors));
   if (status == 1 && !output.empty() && errors.empty()) return {EvaluationResult::DoesNotHold, output};
-  return {EvaluationResult::NoAnswer,
+  const bool says_no =
+      status == 1 && (!output.empty() || errors.empty() || member(answer, "has_failed_assertion") == true);
+  return {says_no ? EvaluationResult::SaysNo : EvaluationResult::Failed,
           fmt::format("its command exited with status {}{}{}{}{}", status, output.empty() ? "" : ": ", output,
                       errors.empty() ? "" : ": ", errors)};
 }
@@ -48,17 +50,21 @@ std::string rows_text(const Json& answer) {
 
 Evaluation evaluation_of_query(const StatedProperty& property, const Json& answer) {
   if (answer.contains("error"))
-    return {EvaluationResult::NoAnswer,
+    return {EvaluationResult::Failed,
             "its query failed: " + excerpt(text_of(member(answer, "error")), kEvidenceSizeMax)};
   const Json& rows = member(answer, "rows");
   const bool seeks_example = property.kind == StatedProperty::Kind::Sometimes;
-  bool holds = rows.empty() != seeks_example;
-  // An aggregate returns a row whatever it finds.
-  if (rows.size() == 1 && rows[0].size() == 1) {
-    const Json& value = rows[0][0];
-    if (value.is_boolean()) holds = value.get<bool>();
-    if (seeks_example && (value.is_null() || value == 0)) holds = false;
-  }
+  if (const Json& kind = member(answer, "only_column"); kind.is_string())
+    throw CannotSimulate(
+        fmt::format("the query of the property {:?} returns only a {}, which could mean either result; "
+                    "return the rows that {} the property, as in `select id from orders where {}`, or "
+                    "`select count(*) from orders having count(*) {}`",
+                    property.name, text_of(kind), seeks_example ? "show" : "break",
+                    seeks_example ? "attempts > 1" : "total < 0", seeks_example ? "> 3" : "<> 100"));
+  // An aggregate, such as a sum, returns a row whatever it finds.
+  const bool is_empty_aggregate =
+      rows.size() == 1 && rows[0].size() == 1 && (rows[0][0].is_null() || rows[0][0] == 0);
+  const bool holds = seeks_example ? !rows.empty() && !is_empty_aggregate : rows.empty();
   return {holds ? EvaluationResult::Holds : EvaluationResult::DoesNotHold, rows_text(answer)};
 }
 

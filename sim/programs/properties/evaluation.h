@@ -13,18 +13,26 @@ namespace pawl::sim::external {
 struct Evaluation {
   enum class Result : std::uint8_t {
     Holds,
+    /// The query has returned rows, or the command has printed evidence and nothing else.
     DoesNotHold,
-    /// The command or the query has failed, as it may while a server is down.
-    NoAnswer,
+    /// The command has exited with status 1 in the manner of `test` or of an assertion. A server that is down
+    /// has the same effect.
+    SaysNo,
+    /// The command or the query has failed in another way.
+    Failed,
+    TimedOut,
   };
-  Result result = Result::NoAnswer;
+  Result result = Result::TimedOut;
   /// The rows, the output or the error.
   std::string evidence{};
+
+  bool is_answer() const { return result != Result::Failed && result != Result::TimedOut; }
 };
 
 /// With its line feed. `new_calls` are those that the runner has not had yet.
 std::string evaluation_request(const StatedProperty& property, std::span<const ToldCall> new_calls);
-/// Throws CannotSimulate if the line is no answer, or if the command cannot be run at all.
+/// Throws CannotSimulate if the line is no answer, if the command cannot be run at all, or if the query has
+/// the wrong form.
 Evaluation read_evaluation(const StatedProperty& property, const std::string& line);
 
 }  // namespace pawl::sim::external

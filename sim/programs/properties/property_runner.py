@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import sys
 
 TYPE_CHECKING = False
@@ -19,6 +20,9 @@ POSTGRESQL_CALLS = "json_to_recordset(%s) as calls({})".format(
 MYSQL_CALLS = "json_table(%s, '$[*]' columns({})) as calls".format(
     ", ".join(f"{name} {kind.replace('text', 'mediumtext')} path '$.{name}'" for name, kind in COLUMNS.items()))
 ROWS_SHOWN = 3
+# These are the codes of types in the description of a result.
+POSTGRESQL_BOOLEAN = 16
+MYSQL_INTEGERS = 1, 3, 8
 
 calls: list[dict[str, Any]] = []
 connections: dict[str, Any] = {}
@@ -30,7 +34,8 @@ def run_command(command: str, environment: list[str]) -> dict[str, Any]:
     done = subprocess.run(command, shell=True, stdin=subprocess.DEVNULL, capture_output=True, text=True,
                           errors="replace", env={**os.environ, "PAWL_CALLS": CALLS_PATH, **variables})
     # A traceback ends with its reason.
-    return {"status": done.returncode, "output": done.stdout.strip()[:2000], "errors": done.stderr.strip()[-400:]}
+    return {"status": done.returncode, "output": done.stdout.strip()[:2000], "errors": done.stderr.strip()[-400:],
+            "has_failed_assertion": "AssertionError" in done.stderr}
 
 
 def connect(url: str) -> Any:
@@ -49,12 +54,31 @@ def connect(url: str) -> Any:
 
 
 def shown(value: Any) -> Any:
-    """The simulator tells truth values, NULL and 0 from other values. A sum is a Decimal."""
+    """The simulator tells NULL and 0 from other values. A sum is a Decimal."""
     return value if value is None or isinstance(value, bool) else 0 if value == 0 else str(value)
+
+
+def only_column(query: str, url: str, columns: Any) -> str | None:
+    """Says whether the result is just a truth value or a count. Such a result does not say which value is wrong."""
+    if len(columns) != 1:
+        return None
+    _, kind, _, size, *_ = columns[0]
+    # MySQL has no type for truth values, and gives them as integers of one digit. A constant is none.
+    is_constant = re.match(r"\s*select\s+\d+\s*(as\b|from\b|where\b|;|$)", query, re.I)
+    is_digit = kind in MYSQL_INTEGERS and size == 1 and not is_constant
+    if kind == POSTGRESQL_BOOLEAN if url.startswith("postgres") else is_digit:
+        return "truth value"
+    # Only the outermost query matters. With HAVING or GROUP BY, it has no row if nothing is wrong.
+    outermost, removed = query, 1
+    while removed:
+        outermost, removed = re.subn(r"\([^()]*\)", " @ ", outermost)
+    is_count = re.search(r"\bselect\s+count\s+@", outermost, re.I)
+    return "count" if is_count and not re.search(r"\b(having|group\s+by)\b", outermost, re.I) else None
 
 
 def run_query(query: str, url: str) -> dict[str, Any]:
     parameters = None
+    stated = query
     if "pawl_calls" in query.lower():
         # A temporary table would write to the database under test.
         source = POSTGRESQL_CALLS if url.startswith("postgres") else MYSQL_CALLS
@@ -68,6 +92,7 @@ def run_query(query: str, url: str) -> dict[str, Any]:
             cursor.execute(query, parameters)
             rows = cursor.fetchall()
             return {"columns": [column[0] for column in cursor.description], "count": len(rows),
+                    "only_column": only_column(stated, url, cursor.description),
                     "rows": [[shown(value) for value in row] for row in rows[:ROWS_SHOWN]]}
     except Exception as error:
         connections.pop(url, None)

@@ -63,25 +63,34 @@ const StatedProperty* PropertySchedule::begin_evaluation(SimTime now, bool is_in
 }
 
 std::optional<PropertySchedule::Verdict::Kind> PropertySchedule::judge(const Entry& entry,
-                                                                       Evaluation::Result result) const {
+                                                                       Evaluation::Result result,
+                                                                       SimTime calm_since) const {
   using enum Evaluation::Result;
   using enum Verdict::Kind;
   const PropertyKind kind = entry.property->kind;
   const bool is_last = began_ >= entry.last_from;
   const bool is_late = began_ >= deadline_of(entry);
   if (result == Holds) return kind != PropertyKind::Always || is_last ? std::optional(Held) : std::nullopt;
-  if (result == NoAnswer && entry.property->command.empty())
+  const bool is_query = entry.property->command.empty();
+  if (kind == PropertyKind::Sometimes && (!is_query || result == DoesNotHold))
+    return is_last ? std::optional(NotReached) : std::nullopt;
+  // The test itself may be wrong.
+  if (is_query ? result != DoesNotHold : !entry.has_answered)
     return is_late ? std::optional(Unknown) : std::nullopt;
-  if (kind == PropertyKind::Sometimes) return is_last ? std::optional(NotReached) : std::nullopt;
-  const bool is_final = is_late || (kind == PropertyKind::Always && result == DoesNotHold);
+  // A success in the same calm period shows that no earlier fault explains the failure.
+  const bool is_unexplained = result != TimedOut && entry.held_at >= calm_since;
+  const bool is_final =
+      is_late || (kind == PropertyKind::Always && (result == DoesNotHold || is_unexplained));
   return is_final ? std::optional(Broken) : std::nullopt;
 }
 
 std::optional<PropertySchedule::Verdict> PropertySchedule::end_evaluation(const Evaluation& evaluation,
-                                                                          SimTime now) {
+                                                                          SimTime now, SimTime calm_since) {
   PAWL_CHECK(current_ != nullptr);
   Entry& entry = *std::exchange(current_, nullptr);
-  const auto kind = judge(entry, evaluation.result);
+  entry.has_answered = entry.has_answered || evaluation.is_answer();
+  if (evaluation.result == Evaluation::Result::Holds) entry.held_at = began_;
+  const auto kind = judge(entry, evaluation.result, calm_since);
   if (!kind) {
     Duration pause = entry.property->interval * (is_in_outage_ ? kOutageSlowdown : 1);
     // A long wait costs few evaluations.

@@ -31,8 +31,8 @@ class PropertySchedule {
   const StatedProperty* begin_evaluation(SimTime now, bool is_in_outage);
   /// Null if none is under way.
   const StatedProperty* current() const { return current_ == nullptr ? nullptr : current_->property; }
-  /// Each property gets one verdict.
-  std::optional<Verdict> end_evaluation(const Evaluation& evaluation, SimTime now);
+  /// Each property gets one verdict. `calm_since` is as RunPhases::calm_since().
+  std::optional<Verdict> end_evaluation(const Evaluation& evaluation, SimTime now, SimTime calm_since);
   /// When the evaluation under way is to be given up, or else when the next one is due.
   SimTime next_time() const;
   bool is_complete() const;
@@ -44,10 +44,13 @@ class PropertySchedule {
     /// From then on, it has its time limit.
     SimTime last_from = kSimNever;
     bool has_verdict = false;
+    bool has_answered = false;
+    /// When the last evaluation began in which it held.
+    std::optional<SimTime> held_at{};
   };
 
   SimTime deadline_of(const Entry& entry) const;
-  std::optional<Verdict::Kind> judge(const Entry& entry, Evaluation::Result result) const;
+  std::optional<Verdict::Kind> judge(const Entry& entry, Evaluation::Result result, SimTime calm_since) const;
   void begin_last_of_others(SimTime now);
 
   std::vector<Entry> entries_;

@@ -54,7 +54,8 @@ class PropertiesRole final : public Role {
 
   void end_evaluation(const Evaluation& evaluation) {
     using enum PropertySchedule::Verdict::Kind;
-    const auto verdict = schedule_.value().end_evaluation(evaluation, run_.now());
+    run_.traffic.property_answers[schedule_.value().current()->name] += evaluation.is_answer() ? 1 : 0;
+    const auto verdict = schedule_.value().end_evaluation(evaluation, run_.now(), run_.phases.calm_since());
     if (!verdict) return;
     const Obligation property{Obligation::Kind::Property, verdict->property->name};
     const char* const outcome = verdict->kind == Held         ? "holds"
@@ -64,7 +65,9 @@ class PropertiesRole final : public Role {
     const std::string text = fmt::format("{:?} {}{}", property.name, outcome, verdict->evidence);
     host_.note(text);
     if (verdict->kind == Held) run_.record.add({Observation::Type::Met, property});
-    if (verdict->kind == Unknown) run_.record.add({Observation::Type::Unobserved, property, text});
+    if (verdict->kind == Unknown)
+      run_.record.add({Observation::Type::Unobserved, property,
+                       text + "; check its command or query, and that its `files` are listed"});
     if (verdict->kind == Broken)
       run_.record.fail(property, {.oracle = std::string(kPropertyRule.name),
                                   .detail = text,

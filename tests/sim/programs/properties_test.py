@@ -43,11 +43,13 @@ class Quick(ServerTest):
             ("holds", "always", "true", "", PASS, "held +P: held in 1 of 1 runs"),
             ("broken for a moment", "always", nth(2, broken, "true"), "", VIOLATION,
              r'property at step \d+ \(2\.\d+ s\): "P" is broken: order 7'),
-            ("down for a moment", "always", nth(2, "echo 7; echo refused >&2; exit 1", "true"), "", PASS, "held +P"),
+            ("down at first", "always", nth(1, "echo 7; echo refused >&2; exit 1", "true"), "", PASS, "held +P"),
             ("hangs for a moment", "always", nth(1, "sleep 999", "true"), "", PASS, "held +P"),
-            ("fails for good", "always", "echo no >&2; exit 3", "within_ms: 2000", VIOLATION,
-             r"is broken 2\d+ ms after the drivers have ended: its command exited with status 3: no"),
-            ("hangs for good", "always", "sleep 999", "within_ms: 2000", VIOLATION, "no answer in time"),
+            ("fails for good", "always", "echo no >&2; exit 3", "within_ms: 2000", UNKNOWN,
+             r"has no answer 2\d+ ms after the drivers have ended: its command exited with status 3: no"),
+            ("hangs for good", "always", "sleep 999", "within_ms: 2000", UNKNOWN, "no answer in time"),
+            ("hangs after an answer", "always", nth(1, "true", "sleep 999"), "within_ms: 2000", VIOLATION,
+             "no answer in time"),
             ("in time", "eventually", "test $(date +%M) -ge 3", "within_ms: 200000", PASS, "held +P"),
             ("too late", "eventually", "test $(date +%M) -ge 3", "", VIOLATION, r"is broken 90\d+ ms after"),
             ("slow", "eventually", "sleep 60", "", PASS, "held +P"),
@@ -138,7 +140,7 @@ http.server.HTTPServer(('', 80), Handler).serve_forever()""")
 
 
 class Queries(ServerTest):
-    def check_queries(self, name, database, truth):
+    def check_queries(self, name, database):
         text = re.sub(r"(?m)^(span|fault|all_faults:) .*\n", "",
                       (EXAMPLES / f"servers/{name}.textproto").read_text())
         client = name.replace("postgresql", "postgres")
@@ -149,31 +151,35 @@ class Queries(ServerTest):
             "told": ("always", "select body from pawl_calls where request = 'add' and outcome = 'ok'"
                                " and body like '%-%' and body not in (select v from pawl_items) -- all there", "held"),
             "some are told": ("sometimes", "select 1 from pawl_calls where outcome = 'ok' and at_ms > 0", "held"),
-            "a count of 0": ("sometimes", "select count(*) from pawl_items where v = ''", "not reached"),
+            "a count with a condition": ("always", "select count(*) from pawl_items having count(*) < 0", "held"),
             "a sum of 0": ("sometimes", "select sum(0.0) from pawl_items", "not reached"),
-            "an error": ("eventually", "select * from absent", "not reached"),
-            **truth}
+            "an error": ("eventually", "select * from absent", "not reached")}
+        text += f'span {{ warmup_ms: 0 faults_ms: 1500 }} database: "{database}"\n'
+        for sql, what in (("select count(*) >= 0 from pawl_items", "truth value"),
+                          ("select v = '' from pawl_items where v = ''", "truth value"),
+                          ("select count(*) as n from (select v from pawl_items group by v) as each_v", "count")):
+            (self.directory / "s.textproto").write_text(text + stated("P", "always", sql=sql))
+            self.sim("run s.textproto --no-evidence --holds 0", code=REFUSED,
+                     says=f"returns only a {what}.*select id from orders where")
         (self.directory / "s.textproto").write_text(
-            f'{text}span {{ warmup_ms: 0 faults_ms: 1500 }} database: "{database}"\n' +
+            text +
             "\n".join(stated(name, kind, "within_ms: 2000", sql=sql) for name, (kind, sql, _) in rows.items()))
-        output = self.sim("run s.textproto --no-evidence --holds 0 --step-timeout 300", code=VIOLATION,
+        output = self.sim("run s.textproto --no-evidence --holds 0", code=VIOLATION,
                           says=r"is broken: zero = 0, letter = a; .* \(and \d+ more\)")
         for name, (_, _, status) in rows.items():
             self.assertRegex(output, f"  {status} +{name}:")
-        self.sim("run s.textproto --no-evidence --holds 0 --step-timeout 300 --oracles-off property,deterministic",
+        self.sim("run s.textproto --no-evidence --holds 0 --oracles-off property,deterministic",
                  code=UNKNOWN, says='"an error" has no answer .*its query failed: .*absent')
 
     def test_postgresql(self):
         if not glob.glob("/usr/lib/postgresql/*/bin/postgres"):
             self.skipTest("needs Debian's postgresql")
-        self.check_queries("postgresql", "postgresql://pawl@db/postgres", {
-            "true": ("always", "select count(*) >= 0 from pawl_items", "held"),
-            "false": ("always", "select count(*) < 0 from pawl_items", "FAILED")})
+        self.check_queries("postgresql", "postgresql://pawl@db/postgres")
 
     def test_mariadb(self):
         if not shutil.which("mariadbd", path="/usr/sbin"):
             self.skipTest("needs Debian's mariadb-server")
-        self.check_queries("mariadb", "mysql://root@db/pawl", {})
+        self.check_queries("mariadb", "mysql://root@db/pawl")
 
 
 if __name__ == "__main__":
