@@ -1,10 +1,9 @@
 """Things that programs do to their files just before a power cut. Each story has a directory of its own.
 
-Usage: disk_stories.py prepare | act STORY... | look
+Usage: disk_stories.py prepare | act STORY... | look | serve STORY
 """
 
-import ctypes
-import json
+import _socket
 import mmap
 import os
 import struct
@@ -46,6 +45,7 @@ def unlink_and_fill_a_hole():
 
 def submit(operation, file, data=b"", flags=0):
     """Makes one request through Linux's asynchronous I/O, and waits for it."""
+    import ctypes
     call, context, event = ctypes.CDLL(None).syscall, ctypes.c_ulong(), ctypes.create_string_buffer(32)
     address = ctypes.cast(data, ctypes.c_void_p).value if data else 0
     request = ctypes.c_char_p(struct.pack("=12xIH2xIQQ24x", flags, operation, file, address, len(data)))
@@ -105,18 +105,49 @@ def summary(name):
     return "".join({OLD: "o", NEW: "n", bytes(PAGE): "0"}.get(page, "t") for page in pages[:1] + pages[1:][-1:])
 
 
+def prepare(story):
+    os.fsync(write("file", OLD))
+    os.fsync(write("pages", OLD * (1024 if story.endswith(("one_page", "overwrite")) else 0)))
+    sync_directory(), sync_directory("..")
+
+
+def act(story):
+    STORIES[story]()
+
+
+def look(story):
+    files = " ".join(f"{name}={summary(name)}" for name in sorted(os.listdir()) if os.path.isfile(name))
+    print(f'survives {story} "{files}"', flush=True)
+
+
+def in_child(step, story):
+    """The files that a step leaves open are closed when it ends."""
+    if os.fork() == 0:
+        step(story)
+        os._exit(0)
+    assert os.wait()[1] == 0
+
+
+def serve(story):
+    """Does all that one boot does. Starting Python is most of its cost, so that happens once, with few modules."""
+    if os.environ["PAWL_START"] != "1":
+        look(story)
+    for name in os.listdir():
+        (os.rmdir if os.path.isdir(name) else os.unlink)(name)
+    in_child(prepare, story)
+    os.sync()
+    in_child(act, story)
+    listener = _socket.socket()
+    listener.bind(("", 80))
+    listener.listen()
+    while True:
+        os.write(listener._accept()[0], b"x")
+
+
 if __name__ == "__main__":
     verb, *names = sys.argv[1:]
     for story in names or STORIES:
         os.makedirs(story, exist_ok=True)
         os.chdir(story)
-        if verb == "prepare":
-            os.fsync(write("file", OLD))
-            os.fsync(write("pages", OLD * (1024 if story.endswith(("one_page", "overwrite")) else 0)))
-            sync_directory(), sync_directory("..")
-        elif verb == "act":
-            STORIES[story]()
-        else:
-            files = {name: summary(name) for name in sorted(os.listdir()) if os.path.isfile(name)}
-            print("survives", story, json.dumps(" ".join(f"{name}={it}" for name, it in files.items())), flush=True)
+        {"prepare": prepare, "act": act, "look": look, "serve": serve}[verb](story)
         os.chdir("..")

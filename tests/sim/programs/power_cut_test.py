@@ -54,6 +54,10 @@ WITH_A_FAST_DISK = {
     "replace_and_late_directory_fsync": {"file=n"},
     "replace_and_two_commits": {"file=n pages=n"},
 }
+# These show one rule each.
+FIRST_TIER = {"unsynced", "fsync", "unlink", "replace", "replace_and_directory_fsync", "unlink_and_overwrite",
+              "unlink_and_fill_a_hole", "late_fsync_overwrite", "rewrite_close_and_directory_fsync",
+              "truncate_and_fsync", "dsync_one_page"}
 # For each story of failed_syncs.py: what the program reads, and what a power cut then leaves. The first pair holds
 # while the failed page stays in the cache, and the second if it is evicted at once.
 AFTER_A_FAILED_SYNC = {
@@ -86,16 +90,16 @@ def fault(kind, lasts_ms):
     return f"fault {{ kind: {kind} aim: NOW {times} }}"
 
 
-class Rules(ServerTest):
+class StoryTest(ServerTest):
     def check_story(self, story, states):
-        run = f"{shlex.join(PYTHON)} /data/disk_stories.py"
-        command = (f"[ -d w ] && (cd w; {run} look {story}); rm -rf w; mkdir w; cd w; "
-                   f"{run} prepare {story}; sync; {run} act {story}; exec {LISTEN}")
+        command = f"exec {shlex.join(PYTHON)} disk_stories.py serve {story}"
         waiter = driver(f"import time; time.sleep({7 if len(states) > 1 else 1.5})")
         trace = self.replay(server(command, f'files: "{STORIES}"'), waiter, fault("CRASH", 1), faults_ms=9000,
                             warmup_ms=100)
         self.assertEqual(states, states_in(trace, story))
 
+
+class Rules(StoryTest):
     def test_a_full_disk_takes_what_is_allocated(self):
         fill = ATTEMPT + """
 import os, time
@@ -141,6 +145,8 @@ while True:
                          set(re.findall("after EIO (.*)", trace)))
         self.assertRegex(trace, "db lost bytes 0 to 4 of f, written by pwrite at .*: their fsync failed")
 
+
+class MoreRules(StoryTest):
     def test_what_follows_a_failed_sync(self):
         run = f"{shlex.join(PYTHON)} -B /data/failed_syncs.py"
         command = f"mkdir -p w; sync; cd w; {run} look; {run} repeat & exec {LISTEN}"
@@ -154,7 +160,8 @@ while True:
 
 # Each story is a test of its own, so that a planted bug can name it.
 for name, left in (STATES | WITH_A_FAST_DISK).items():
-    setattr(Rules, f"test_power_cut_after_{name}", functools.partialmethod(Rules.check_story, name, left))
+    setattr(Rules if name in FIRST_TIER else MoreRules, f"test_power_cut_after_{name}",
+            functools.partialmethod(StoryTest.check_story, name, left))
 
 
 class LoopDeviceTest(ServerTest):
