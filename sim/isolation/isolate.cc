@@ -166,11 +166,13 @@ class WorkerPool {
     result.floors.clear();
     result.counts.clear();
     result.fit = {};
-    if (outcome.has_timed_out && outcome.has_children && !outcome.was_child_endless) {
-      result.unknown = slow_step_text(outcome);
+    const std::string detail = crash_detail(outcome, output.last.stage);
+    // The code under test then runs in other processes, so the worker's own crash is not its fault.
+    if (outcome.has_children && !(outcome.has_timed_out && outcome.was_child_endless)) {
+      result.unknown =
+          outcome.has_timed_out ? slow_step_text(outcome) : "the simulator itself has failed: " + detail;
       return result;
     }
-    const std::string detail = crash_detail(outcome, output.last.stage);
     result.violation = Violation{.oracle = std::string(kCrashRule.name),
                                  .detail = detail,
                                  .step = output.events,

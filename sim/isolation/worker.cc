@@ -214,6 +214,7 @@ Worker::Outcome Worker::run(std::string_view request, const Limits& limits) {
   const Packet end = is_abandoned ? receive_death(socket_) : receive_packet(socket_);
   if (outcome.has_timed_out) outcome.child_activity = heartbeat_->child_activity.data();
   if (!outcome.has_timed_out) outcome.remedy.clear();
+  outcome.has_children = heartbeat_->has_children;
   outcome.output = log_.take();
   outcome.standard_error = standard_error_.take();
   if (!end.is_death()) return outcome;
@@ -258,10 +259,9 @@ bool Worker::wait_for_job(const Limits& limits, Outcome& outcome) const {
     const auto timeout = is_long ? limits.step_timeout + kLongStepExtra : limits.step_timeout;
     const bool is_blocked = blocked >= timeout * kBlockedFactor + std::chrono::seconds(1);
     if (used < timeout && !is_blocked) continue;
-    outcome.has_children = heartbeat_->has_children;
     outcome.was_child_endless = heartbeat_->is_child_endless;
     outcome.remedy = heartbeat_->remedy.data();
-    if (is_blocked || !outcome.has_children || outcome.was_child_endless ||
+    if (is_blocked || !heartbeat_->has_children || outcome.was_child_endless ||
         limits.would_retry(outcome.remedy) ||
         used >= limits.step_timeout * (kChildTimeoutFactor - 1) + timeout)
       return false;

@@ -55,7 +55,7 @@ class Worker {
     bool has_timed_out = false;
     /// The job was abandoned at the caller's request.
     bool was_stopped = false;
-    /// These two are as in Heartbeat, if a step timed out.
+    /// These two are as in Heartbeat.
     bool has_children = false;
     bool was_child_endless = false;
     /// From note_child_activity, if a step timed out.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "sim/run/system_calls.h"
 
 namespace pawl::sim::external {
@@ -53,9 +54,12 @@ void let_minimiser_shorten(RunPlan& plan, const Needs& needs, Stream& choices) {
   }
 }
 
+Aim aim_named(std::string_view name) {
+  return static_cast<Aim>(kAimFirst + (std::ranges::find(kProgramAims, name) - kProgramAims.begin()));
+}
+
 bool aims_at(const FaultPlan& fault, std::string_view name) {
-  return fault.aims == std::vector{static_cast<Aim>(
-                           kAimFirst + (std::ranges::find(kProgramAims, name) - kProgramAims.begin()))};
+  return fault.aims == std::vector{aim_named(name)};
 }
 
 /// The restarts of a database take most of a storm's time, and hide what a fault at one request would show.
@@ -67,15 +71,17 @@ void leave_some_storms_to_requests(ProgramPlan& plan, Stream& choices) {
     std::erase_if(plan.faults, is_other);
 }
 
-Fault fault_of(const FaultPlan& plan, const Cluster& cluster) {
-  Fault fault{plan.kind, {}, TimerOrMessage{plan}};
+Fault fault_of(FaultPlan plan, const Cluster& cluster) {
+  FaultTarget target;
   for (std::uint32_t index = 0; index < cluster.hosts.size(); ++index)
-    if (std::ranges::count(plan.host_names, cluster.hosts[index].name) > 0)
-      fault.target.hosts.push_back(index);
-  const bool is_at_requests = aims_at(plan, kRequestAim);
-  if (!is_at_requests && !aims_at(plan, kSiteAim)) return fault;
-  return {site_fault_kind_of(plan.kind, is_at_requests).value(), fault.target,
-          DrawnSite{is_at_requests, plan.every_ms, plan.lasts_ms}};
+    if (std::ranges::count(plan.host_names, cluster.hosts[index].name) > 0) target.hosts.push_back(index);
+  if (const bool is_at_requests = aims_at(plan, kRequestAim); is_at_requests || aims_at(plan, kSiteAim))
+    return {site_fault_kind_of(plan.kind, is_at_requests).value(), target,
+            DrawnSite{is_at_requests, plan.every_ms, plan.lasts_ms}};
+  // A fault that names no aim has all of them, but the world can only aim at whole steps.
+  for (const std::string_view name : {kSiteAim, kRequestAim}) std::erase(plan.aims, aim_named(name));
+  PAWL_CHECK(!plan.aims.empty());
+  return {plan.kind, target, TimerOrMessage{plan}};
 }
 
 /// Gives the scheduler the faults of the scenario, of the settings and of the list of choices.

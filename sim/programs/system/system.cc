@@ -464,7 +464,7 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
     result.unknown = single_line(fmt::format(
         "a failure vanished when the run was repeated without breakpoints in the code; if the program reads "
         "its own code, pass --holds 0 or narrow the holds with --hold-in; it was: {}",
-        message_of(*first_failure)));
+        first_failure->detail));
   return result;
 }
 

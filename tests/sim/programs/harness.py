@@ -44,6 +44,8 @@ class SimTest(unittest.TestCase):
                                 cwd=self.directory, env=self.environment, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, timeout=3000, **options)
         output = re.sub(r".*warning: this system refuses to turn off address.*\n", "", result.stdout)
+        # The lines of progress depend on the speed of the machine.
+        output = re.sub(r"(?m)^  \d+ of \d+ (runs after \d+ )?s: .*\n", "", output)
         self.assertEqual(code, result.returncode, output[-3000:])
         self.assertRegex(output, says or ".")
         self.assertEqual([], list(self.scratch.iterdir()))

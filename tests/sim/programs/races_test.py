@@ -15,7 +15,7 @@ sys.dont_write_bytecode = True
 from harness import EXAMPLES, HERE, SimTest, main  # noqa: E402
 
 SOURCE = HERE / "races/threads.c"
-HELD = r"\d+ hold\b"
+HELD = r" and \d+ holds?\b"
 BUILD = tempfile.TemporaryDirectory()
 
 
@@ -47,10 +47,15 @@ class RaceTest(SimTest):
 
 class Quick(RaceTest):
     def test_correct_programs_behave_as_on_linux(self):
-        for case in "handled_trap", "blocked_trap", "ignored_trap", "fatal_trap", "own_code", "unloaded_library":
+        for case in "handled_trap", "blocked_trap", "ignored_trap", "fatal_trap", "unloaded_library":
             with self.subTest(case):
                 subprocess.run([built("threads"), case], check=True, cwd=self.directory)
                 self.sim(f"run {self.scenario(case)} --holds 100 --runs 6 --rerun-every 2", says=HELD)
+
+    def test_a_failure_that_vanishes_is_unknown(self):
+        self.sim(f"run {self.scenario('own_code')} --holds 100 --runs 3 --rerun-every 2", code=2,
+                 says="(?s) 0 violations.*UNKNOWN: seed 1: a failure vanished .*--holds 0")
+        self.sim("run s.textproto --holds 0")
 
     def test_a_loop_that_counts_waits_for_the_other_thread(self):
         scenario = self.scenario("counting_loop")
