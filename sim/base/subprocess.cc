@@ -7,8 +7,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <memory>
+#include <thread>
 
 namespace pawl::sim {
 namespace {
@@ -26,9 +29,20 @@ std::string whole_content(const TemporaryFile& file) {
   return content;
 }
 
+int wait_for_tool(pid_t child, const std::function<bool()>& should_stop) {
+  constexpr std::chrono::milliseconds kPollInterval{5};
+  int status = -1;
+  while (true) {
+    const pid_t ended = waitpid(child, &status, should_stop ? WNOHANG : 0);
+    if (ended > 0 || (ended < 0 && errno != EINTR)) return status;
+    if (should_stop && should_stop()) kill(child, SIGKILL);
+    std::this_thread::sleep_for(kPollInterval);
+  }
+}
+
 }  // namespace
 
-std::optional<ToolOutput> run_tool(std::vector<std::string> words) {
+std::optional<ToolOutput> run_tool(std::vector<std::string> words, const std::function<bool()>& should_stop) {
   const TemporaryFile output(std::tmpfile());
   const TemporaryFile errors(std::tmpfile());
   if (!output || !errors) return std::nullopt;
@@ -44,9 +58,7 @@ std::optional<ToolOutput> run_tool(std::vector<std::string> words) {
       posix_spawnp(&child, words.front().c_str(), &actions, nullptr, arguments.data(), environ) == 0;
   posix_spawn_file_actions_destroy(&actions);
   if (!has_started) return std::nullopt;
-  int status = -1;
-  while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = wait_for_tool(child, should_stop);
   return ToolOutput{status == 0, whole_content(output), whole_content(errors)};
 }
 

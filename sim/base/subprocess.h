@@ -1,6 +1,7 @@
 #pragma once
 // Runs a tool of the real machine, such as gdb or skopeo.
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,6 +15,8 @@ struct ToolOutput {
 };
 
 /// The first word is looked up in PATH. Waits for the tool's end. Nothing if it cannot be started.
-std::optional<ToolOutput> run_tool(std::vector<std::string> words);
+/// The tool is killed as soon as `should_stop` is true.
+std::optional<ToolOutput> run_tool(std::vector<std::string> words,
+                                   const std::function<bool()>& should_stop = {});
 
 }  // namespace pawl::sim

@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <fstream>
@@ -15,6 +17,8 @@
 
 namespace pawl::sim {
 namespace {
+
+constexpr const char* kResultAttribute = "user.pawl-sim.result";
 
 /// A device and an inode, which all names of a file share.
 using FileNumber = std::pair<std::uint64_t, std::uint64_t>;
@@ -80,6 +84,33 @@ std::string claim_input(const std::string& path) {
 bool is_input(const std::string& path) {
   const std::optional<FileNumber> file = file_number_of(path);
   return file && claims().inputs.contains(*file);
+}
+
+void mark_as_result(const std::string& path) { setxattr(path.c_str(), kResultAttribute, "1", 1, 0); }
+
+std::error_code create_result_directory(const std::string& path) {
+  std::error_code error;
+  std::filesystem::path outermost;
+  for (std::filesystem::path each = canonical_place_of(path);
+       each.has_relative_path() && !std::filesystem::exists(each, error); each = each.parent_path())
+    outermost = each;
+  std::filesystem::create_directories(path, error);
+  if (!outermost.empty()) mark_as_result(outermost);
+  return error;
+}
+
+bool is_result(const std::string& path) {
+  if (lgetxattr(path.c_str(), kResultAttribute, nullptr, 0) >= 0) return true;
+  const std::optional<FileNumber> file = file_number_of(path);
+  static const std::array kStandardFiles{file_number_of("/dev/stdout"), file_number_of("/dev/stderr")};
+  if (file && std::ranges::count(kStandardFiles, file) > 0) {
+    mark_as_result(path);
+    return true;
+  }
+  return std::ranges::any_of(claims().outputs, [&](const ClaimedOutput& output) {
+    return output.is_prefix ? canonical_place_of(path).starts_with(output.place)
+                            : file && output.file == file;
+  });
 }
 
 std::expected<std::string, std::string> read_input(const std::string& path, const InputKind& kind) {

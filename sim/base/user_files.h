@@ -6,6 +6,7 @@
 #include <expected>
 #include <string>
 #include <string_view>
+#include <system_error>
 
 namespace pawl::sim {
 
@@ -16,6 +17,15 @@ void claim_outputs_starting_with(const std::string& option, const std::string& p
 /// Complains if an option would overwrite the file.
 std::string claim_input(const std::string& path);
 bool is_input(const std::string& path);
+
+/// Marks a file or a directory that pawl-sim has written, with an extended attribute. A later command does
+/// not repeat this one's options, so it knows the results only by that mark.
+void mark_as_result(const std::string& path);
+/// Creates a directory with its parents, and marks the outermost one that is new.
+std::error_code create_result_directory(const std::string& path);
+/// True for what is marked, and for the outputs of this command. Its standard output and error get the mark
+/// here.
+bool is_result(const std::string& path);
 
 struct InputKind {
   /// Such as "a scenario".

@@ -54,6 +54,7 @@ bool write_file(const std::string& path, const std::string& text) {
   }
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
   file << text;
+  if (file.is_open()) mark_as_result(path);
   file.close();
   if (!file.fail()) return true;
   complain(fmt::format("{}: cannot be written; check that its directory exists and is writable", path));

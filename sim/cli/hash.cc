@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "sim/cli/complain.h"
+#include "sim/cli/interrupt.h"
 #include "sim/cli/options.h"
+#include "sim/cli/run_limit.h"
 #include "sim/run/campaign.h"
 
 namespace pawl::sim {
@@ -23,6 +25,10 @@ struct AskedToHash {
 };
 
 std::string hex(const Digest& digest) { return fmt::format("{:016x}{:016x}", digest.high, digest.low); }
+
+void tell_hash(const RunResult& result) {
+  if (!result.was_interrupted) fmt::print("{} {}\n", result.seed, hex(result.hash));
+}
 
 void tell_checkpoint(const Checkpoint& at) {
   fmt::print("{} at {} us: {} {} trace {} states {} messages {} choices {}\n", at.events,
@@ -40,13 +46,13 @@ ExitCode hash_checkpoints(const AskedToHash& asked, const ScenarioFile& scenario
   const Runner runner = scenario.runs();
   std::uint64_t violations = 0;
   std::uint64_t unknown = 0;
-  for (std::uint64_t i = 0; i < asked.campaign.run_count; ++i) {
+  for (std::uint64_t i = 0; i < asked.campaign.run_count && !is_interrupted(); ++i) {
     RunSettings settings;
     settings.seed = asked.campaign.first_seed + i;
     settings.oracles_off = asked.campaign.oracles_off;
     settings.checkpoints = {tell_checkpoint, asked.first_event, asked.last_event};
     const RunResult result = runner(settings);
-    fmt::print("{} {}\n", result.seed, hex(result.hash));
+    tell_hash(result);
     violations += result.violation ? 1 : 0;
     unknown += result.unknown.empty() ? 0 : 1;
   }
@@ -59,11 +65,12 @@ ExitCode hash(const Subject& subject, const AskedToHash& asked) {
     complain(scenario.error());
     return kDamaged;
   }
-  scenario->runs = isolate(scenario->runs, asked.campaign.job_count, asked.isolation);
+  scenario->runs =
+      with_run_limit(isolate(scenario->runs, asked.campaign.job_count, asked.isolation), std::nullopt);
   if (asked.shows_checkpoints || asked.last_event != 0) return hash_checkpoints(asked, *scenario);
-  const CampaignSum sum = run_campaign(scenario->runs, asked.campaign, [](const RunResult& result) {
-    fmt::print("{} {}\n", result.seed, hex(result.hash));
-  });
+  CampaignSettings settings = asked.campaign;
+  settings.is_over = is_interrupted;
+  const CampaignSum sum = run_campaign(scenario->runs, settings, tell_hash);
   return verdict(sum.violations, sum.unknown);
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// SIGINT and SIGTERM: the first ends the work, so that it is summed up (see run_limit.h); the
-// second ends the program.
+// SIGINT and SIGTERM: the first ends the work, so that it is summed up (see run_limit.h). Those of the next
+// 3 s count as the same one, and a later one ends the program.
 
 #include "sim/base/exit_code.h"
 

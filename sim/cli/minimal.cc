@@ -45,7 +45,7 @@ std::string regression_text(const ScenarioFile& scenario, const Minimized& minim
 }  // namespace
 
 std::string minimal_folder(const FailingRun& run) {
-  return evidence_folder(run.invocation, run.seed, run.evidence.folder).string() + "-minimal";
+  return evidence_folder(run.invocation, run.seed, run.evidence.folder, "-minimal").string();
 }
 
 ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found, const std::string& save) {

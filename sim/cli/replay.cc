@@ -12,6 +12,7 @@
 #include "sim/cli/complain.h"
 #include "sim/cli/files.h"
 #include "sim/cli/options.h"
+#include "sim/cli/run_limit.h"
 #include "sim/cli/saved_failure.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/stacks.h"
@@ -55,9 +56,9 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
                const RunResult& result) {
   fmt::print("{}", figures_text(result));
   settings.trace = nullptr;
-  const EvidencePlace place = place_of(asked.invocation, asked.seed, asked.evidence);
+  const auto place = [&] { return place_of(asked.invocation, asked.seed, asked.evidence); };
   if (asked.wants_report && !result.violation &&
-      !leave_report(stdout, runner, settings, asked.invocation, place))
+      !leave_report(stdout, runner, settings, asked.invocation, place()))
     return kCannotWrite;
   if (is_good(result)) {
     CountSum counts;
@@ -77,7 +78,7 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
     return kUnknown;
   }
   if (is_nondeterministic(result)) return kViolation;
-  leave_evidence(stdout, runner, settings, asked.invocation, place, {});
+  leave_evidence(stdout, runner, settings, asked.invocation, place(), {});
   return kViolation;
 }
 
@@ -90,9 +91,9 @@ ExitCode stop_early(const AskedToReplay& asked, const ScenarioFile& scenario, Ru
       return kUsage;
     }
     settings.core_host = asked.core_host;
-    settings.core_directory =
-        fmt::format("{}-step-{}", place_of(asked.invocation, asked.seed, asked.evidence).folder,
-                    asked.last_step.value_or(0));
+    settings.core_directory = evidence_folder(asked.invocation, asked.seed, asked.evidence.folder,
+                                              fmt::format("-step-{}", asked.last_step.value_or(0)))
+                                  .string();
     std::error_code error;
     std::filesystem::create_directories(settings.core_directory, error);
     if (error) {
@@ -102,7 +103,9 @@ ExitCode stop_early(const AskedToReplay& asked, const ScenarioFile& scenario, Ru
     }
     remove_core_files(settings.core_directory);
   }
-  const RunResult result = isolate(scenario.runs, 1, asked.isolation)()(settings);
+  const RunResult result =
+      with_run_limit(isolate(scenario.runs, 1, asked.isolation), std::nullopt)()(settings);
+  if (result.was_interrupted) return kUnknown;
   fmt::print("{} after step {} ({} ms)\n", result.events == asked.last_step ? "stopped" : "the run ended",
              result.events, result.simulated.ns / milliseconds(1).ns);
   if (result.violation) tell_verdict(stdout, asked.invocation, result);
@@ -148,7 +151,12 @@ ExitCode replay(const Subject& subject, AskedToReplay& asked) {
     follow_saved_failure(stdout, *scenario, asked.isolation, settings.oracles_off);
   if (asked.last_step) return stop_early(asked, *scenario, settings);
   const RunnerSource source = isolate(scenario->runs, 2, asked.isolation);
-  const RunResult result = with_determinism_check(source, [](std::uint64_t) { return true; })()(settings);
+  const RunResult result = with_determinism_check(with_run_limit(source, std::nullopt),
+                                                  [](std::uint64_t) { return true; })()(settings);
+  if (result.was_interrupted) {
+    tell_verdict(stdout, asked.invocation, result);
+    return kUnknown;
+  }
   if (!tell_fit(asked, settings, result.fit)) return kDamaged;
   if (!asked.choices_out.empty() && !write_file(asked.choices_out, to_text(whole_list(record))))
     return kCannotWrite;

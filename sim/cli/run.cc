@@ -319,8 +319,9 @@ class Campaign {
     const Invocation invocation = invocation_of(
         {.seed = result.seed, .violation = {}, .unknown = {}, .thin = {}, .evidence = {}, .at_site = at_site},
         report_.invocation);
-    const EvidencePlace place = place_of(invocation, result.seed, asked_.evidence);
-    const bool leaves_evidence = !place.is_unwanted && kept_[kind_of_failure(result)] < evidence_max(result);
+    const bool leaves_evidence =
+        !asked_.evidence.is_unwanted && kept_[kind_of_failure(result)] < evidence_max(result);
+    const EvidencePlace place = place_of(invocation, result.seed, {asked_.evidence.folder, !leaves_evidence});
     const RunSettings settings = settings_of_seed(result.seed);
     Evidence evidence;
     repeat_failure(result, events.mapped(), with_site_faults(scenario_, at_site).runs(), settings,
@@ -443,9 +444,23 @@ bool write_page_of_evidence(const AskedToRun& asked, const std::vector<CampaignR
   return true;
 }
 
+/// A signal has ended the preparation of a scenario, such as the unpacking of its images.
+ExitCode report_early_interruption(const AskedToRun& asked) {
+  std::vector<CampaignReport> reports;
+  for (const std::string& path : asked.paths) {
+    CampaignReport& report = reports.emplace_back();
+    report.invocation = {asked.program, path, asked.campaign.oracles_off, {}};
+    report.sum.marks = MarkSum(std::vector<MarkSum::Line>{});
+    report.was_interrupted = true;
+    report.incomplete = "the campaign was interrupted before its first run";
+    fmt::print(asked.out, "UNKNOWN   {}: {}\n", path, report.incomplete);
+  }
+  return asked.files.write(reports) ? interrupted_code() : kCannotWrite;
+}
+
 ExitCode run(const Subject& subject, const AskedToRun& asked) {
   const auto scenarios = read_all(subject, asked.paths);
-  if (!scenarios) return kDamaged;
+  if (!scenarios) return is_interrupted() ? report_early_interruption(asked) : kDamaged;
   std::vector<AskedToRun> requests;
   for (const ScenarioFile& scenario : *scenarios) {
     auto request = request_for(asked, scenario);

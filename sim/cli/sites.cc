@@ -9,6 +9,7 @@
 #include "sim/cli/complain.h"
 #include "sim/cli/each_site.h"
 #include "sim/cli/options.h"
+#include "sim/cli/run_limit.h"
 #include "sim/cli/verbs.h"
 #include "sim/cli/verdict.h"
 #include "sim/run/site_faults.h"
@@ -33,7 +34,8 @@ ExitCode list_sites(const Subject& subject, SitesRequest& request) {
   settings.oracles_off = request.invocation.oracles_off;
   settings.at_site = kNoSiteFault;
   settings.lists_sites = true;
-  const RunResult result = isolate(scenario->runs, 1, request.isolation)()(settings);
+  const RunResult result =
+      with_run_limit(isolate(scenario->runs, 1, request.isolation), std::nullopt)()(settings);
   fmt::print("site        visits  call\n");
   std::uint64_t visits = 0;
   for (const FaultSite& site : result.sites) {

@@ -50,7 +50,8 @@ bool leave_report(std::FILE* out, const Runner& runner, const RunSettings& setti
 }
 
 EvidencePlace place_of(const Invocation& invocation, std::uint64_t seed, const EvidencePlace& place) {
-  return {evidence_folder(invocation, seed, place.folder).string(), place.is_unwanted};
+  if (place.is_unwanted) return place;
+  return {evidence_folder(invocation, seed, place.folder, "").string(), false};
 }
 
 }  // namespace pawl::sim

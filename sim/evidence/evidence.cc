@@ -1,10 +1,15 @@
 #include "sim/evidence/evidence.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <fstream>
 #include <map>
+#include <mutex>
 #include <set>
 #include <sstream>
 #include <system_error>
@@ -196,17 +201,45 @@ void add_judgement(const Witnessed& seen, Folder& folder, TimelineInput& timelin
                                                             options.memory_bytes_max}}));
 }
 
+/// False if another run has locked the folder. One that cannot be made fails later, when it is written.
+bool lock_evidence_folder(const fs::path& folder) {
+  if (create_result_directory(folder)) return true;
+  mark_as_result(folder);
+  // The descriptor stays open until the process ends.
+  const int descriptor = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (descriptor < 0 || flock(descriptor, LOCK_EX | LOCK_NB) == 0) return true;
+  const bool is_taken = errno == EWOULDBLOCK;
+  close(descriptor);
+  return !is_taken;
+}
+
+/// `run` tells apart the runs that want the same folder.
+fs::path claim_evidence_folder(const fs::path& wanted, const std::string& run) {
+  static std::mutex mutex;
+  // Some file systems cannot lock a directory, so this process also keeps a list.
+  static std::map<fs::path, std::string> runs_by_folder;
+  const std::scoped_lock lock(mutex);
+  for (std::uint64_t number = 1;; ++number) {
+    fs::path folder = number == 1 ? wanted.string() : fmt::format("{}.{}", wanted.string(), number);
+    const auto [claim, is_new] = runs_by_folder.try_emplace(folder);
+    if (is_new && lock_evidence_folder(folder)) claim->second = run;
+    if (claim->second == run) return folder;
+  }
+}
+
 }  // namespace
 
-fs::path evidence_folder(const Invocation& invocation, std::uint64_t seed, const fs::path& parent) {
+fs::path evidence_folder(const Invocation& invocation, std::uint64_t seed, const fs::path& parent,
+                         const std::string& suffix) {
   // Each further failure of a seed is found with one more property disabled.
   std::size_t failure = 1;
   for (std::size_t at = 0; (at = invocation.oracles_off.find(kPropertyOraclePrefix, at)) != std::string::npos;
        ++at)
     ++failure;
-  return parent / fmt::format("{}-{}{}{}", fs::path(invocation.scenario).stem().string(), seed,
-                              invocation.at_site.empty() ? "" : '-' + invocation.at_site,
-                              failure == 1 ? "" : fmt::format("-failure-{}", failure));
+  const std::string name = fmt::format("{}-{}{}{}{}", fs::path(invocation.scenario).stem().string(), seed,
+                                       invocation.at_site.empty() ? "" : '-' + invocation.at_site,
+                                       failure == 1 ? "" : fmt::format("-failure-{}", failure), suffix);
+  return claim_evidence_folder(parent / name, replay_command(invocation, seed));
 }
 
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,

@@ -21,9 +21,10 @@
 
 namespace pawl::sim {
 
-/// The folder of a run's evidence below `parent`.
+/// Creates the folder of a run's evidence below `parent`, and locks it until this process ends. Its name ends
+/// in `suffix`, and then in .2, .3 and so on if another run has locked it. The same run gets the same folder.
 std::filesystem::path evidence_folder(const Invocation& invocation, std::uint64_t seed,
-                                      const std::filesystem::path& parent);
+                                      const std::filesystem::path& parent, const std::string& suffix);
 
 /// Makes the run of `settings` once more, and writes its evidence into `folder`, which is made, and
 /// whose files are replaced if they are there. An error says which file could not be written.

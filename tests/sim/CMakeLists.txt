@@ -84,8 +84,9 @@ external_test(sim_properties_test properties_test.py sim Quick)
 external_test(sim_properties_campaign properties_test.py campaign Queries)
 external_test(sim_containers_test containers_test.py sim Quick)
 external_test(sim_compose_test containers_test.py sim Compose.test_keys)
+external_test(sim_mounts_test own_files_test.py sim Mounts)
 # The step `install` of ci/test puts Compose 2 there.
-set_tests_properties(sim_compose_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT_MODIFICATION
+set_tests_properties(sim_compose_test sim_mounts_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT_MODIFICATION
                      PATH=path_list_prepend:${CMAKE_SOURCE_DIR}/build/servers/docker-compose/bin)
 external_test(sim_containers_campaign containers_test.py campaign Sources)
 external_test(sim_host_test host_test.py sim)
@@ -97,6 +98,7 @@ external_test(sim_races_test races_test.py sim Quick)
 external_test(sim_races_campaign races_test.py campaign Slow)
 external_test(sim_timed_waits_test timed_waits_test.py sim)
 external_test(sim_user_files_test user_files_test.py sim)
+external_test(sim_own_files_test own_files_test.py sim OwnFiles)
 external_test(sim_own_limits_test own_limits_test.py sim)
 external_test(sim_power_cut_test power_cut_test.py sim Rules)
 external_test(sim_power_cut_campaign power_cut_test.py campaign MoreRules RealExt4)

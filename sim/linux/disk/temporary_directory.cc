@@ -26,11 +26,6 @@ TemporaryDirectory::TemporaryDirectory(const fs::path& parent) {
   path_ = fs::canonical(name);
 }
 
-TemporaryDirectory::~TemporaryDirectory() {
-  // When the program ends early, other workers may still be adding and removing files.
-  constexpr int kAttemptsMax = 100;
-  std::error_code ignored;
-  for (int i = 0; i < kAttemptsMax && fs::exists(path_, ignored); ++i) fs::remove_all(path_, ignored);
-}
+TemporaryDirectory::~TemporaryDirectory() { remove_directory(path_); }
 
 }  // namespace pawl::sim::external

@@ -10,6 +10,7 @@
 
 #include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
+#include "sim/cli/interrupt.h"
 #include "sim/cli/program.h"
 #include "sim/cli/verbs.h"
 #include "sim/linux/disk/data_directory.h"
@@ -24,7 +25,7 @@ namespace pawl::sim::external {
 namespace {
 
 /// For the handler of std::quick_exit.
-std::optional<TemporaryDirectory>* g_scratch = nullptr;
+std::optional<LockedDirectory>* g_scratch = nullptr;
 
 /// Moves what follows `--` to `command`, and returns how many arguments are left. Scenarios may follow `--`
 /// too.
@@ -79,7 +80,9 @@ class CommandLine {
     extend(extended_.back());
     extended_.push_back(init_verb(flags_.command, [this] { return scratch(); }));
     subject_.verbs.insert(subject_.verbs.begin(), extended_.begin(), extended_.end());
-    return simulate(subject_, take_command(argc, argv, flags_.command), argv);
+    const int code = simulate(subject_, take_command(argc, argv, flags_.command), argv);
+    if (code != kUsage && code != kDamaged) mark_kept_files();
+    return is_interrupted() && code != kViolation && code != kCannotWrite ? interrupted_code() : code;
   }
 
  private:
@@ -117,10 +120,20 @@ class CommandLine {
     return true;
   }
 
+  void mark_kept_files() const {
+    std::error_code error;
+    if (is_keep_new_) mark_as_result(flags_.keep);
+    for (const auto& entry : std::filesystem::directory_iterator(flags_.keep, error))
+      if (entry.path().filename().native().starts_with("seed-")) mark_as_result(entry.path());
+  }
+
   /// Throws CannotSimulate.
   const std::filesystem::path& scratch() {
     if (scratch_) return scratch_->path();
+    // From now on, the program must return in order to remove its files.
+    end_work_on_signals();
     scratch_.emplace(choose_scratch_parent());
+    mark_as_result(scratch_->path());
     if (!allows_programs(scratch_->path()))
       warn(
           "every temporary directory is mounted with noexec, so no program can run from a simulated "
@@ -138,6 +151,8 @@ class CommandLine {
     // That would model-check the subject's own core.
     subject_.blame_core = nullptr;
     if (!flags_.keep.empty()) claim_outputs_starting_with("--keep", flags_.keep + "/seed-");
+    std::error_code ignored;
+    is_keep_new_ = !std::filesystem::exists(flags_.keep, ignored);
     try {
       auto scenario = read_external_scenario(has_file_ ? path : "", flags_, scratch());
       if (scenario) scenario->prints_line = trace_filter_;
@@ -156,7 +171,9 @@ class CommandLine {
   Flags flags_;
   TraceFilter trace_filter_;
   bool has_file_ = true;
-  std::optional<TemporaryDirectory> scratch_;
+  /// The directory of --keep did not exist before this command.
+  bool is_keep_new_ = false;
+  std::optional<LockedDirectory> scratch_;
 };
 
 }  // namespace

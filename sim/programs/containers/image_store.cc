@@ -19,10 +19,12 @@
 #include <utility>
 
 #include "sim/base/subprocess.h"
+#include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
+#include "sim/cli/interrupt.h"
 #include "sim/linux/base/cannot_simulate.h"
 #include "sim/linux/base/text.h"
-#include "sim/linux/disk/temporary_directory.h"
+#include "sim/linux/disk/scratch_space.h"
 #include "sim/programs/base/json.h"
 #include "sim/programs/host/disk_cache.h"
 
@@ -46,8 +48,14 @@ void write_whole(const fs::path& path, const std::string& text) {
     throw CannotSimulate(fmt::format("cannot write {}; PAWL_SIM_CACHE names another cache", path.string()));
 }
 
+std::optional<ToolOutput> run_until_signal(const std::vector<std::string>& words) {
+  std::optional<ToolOutput> output = run_tool(words, is_interrupted);
+  if (is_interrupted()) throw CannotSimulate(fmt::format("{} was interrupted", words.front()));
+  return output;
+}
+
 ToolOutput run_image_tool(const std::vector<std::string>& words) {
-  std::optional<ToolOutput> output = run_tool(words);
+  std::optional<ToolOutput> output = run_until_signal(words);
   if (!output)
     throw CannotSimulate(fmt::format("images need skopeo and umoci, and {} is not in PATH", words.front()));
   return *std::move(output);
@@ -133,7 +141,10 @@ ImageStore::ImageStore(std::vector<std::string> archives, const std::string& rec
 
 std::shared_ptr<const Image> ImageStore::find(const ImageRequest& request) {
   if (const auto known = found_.find(request.name); known != found_.end()) return known->second;
-  fs::create_directories(cache_ / "names");
+  if (const std::error_code error = create_result_directory(cache_ / "names"))
+    throw CannotSimulate(fmt::format("cannot create {}: {}; PAWL_SIM_CACHE names another cache",
+                                     cache_.string(), error.message()));
+  remove_abandoned_directories(cache_);
   const std::string digest = locate(request);
   const auto recorded = recorded_.find(recorded_name(request.name));
   if (recorded != recorded_.end() && !digest.starts_with(recorded->second))
@@ -188,13 +199,13 @@ std::optional<std::string> ImageStore::from_archive(const std::string& path, con
 
 std::optional<std::string> ImageStore::from_engine(const std::string& name) {
   for (const char* const engine : {"docker", "podman"}) {
-    const auto id = run_tool({engine, "image", "inspect", "--format", "{{.Id}}", name});
+    const auto id = run_until_signal({engine, "image", "inspect", "--format", "{{.Id}}", name});
     if (!id || !id->has_succeeded) continue;
     if (auto digest = remembered(id->output)) return digest;
-    const TemporaryDirectory work(cache_);
+    const LockedDirectory work(cache_);
     const std::string archive = work.path() / "image.tar";
     fmt::print(stderr, "saving {} from {}\n", name, engine);
-    require_success_of(run_tool({engine, "save", "-o", archive, name}).value_or(ToolOutput{}),
+    require_success_of(run_until_signal({engine, "save", "-o", archive, name}).value_or(ToolOutput{}),
                        "save " + name);
     auto digest = from_archive(archive, "");
     if (!digest) throw CannotSimulate(fmt::format("cannot read {} from {}: {}", name, engine, last_error_));
@@ -236,7 +247,7 @@ std::optional<std::string> ImageStore::import(const std::string& source) {
   const std::string digest = sha256_of(configuration.output);
   if (fs::exists(cache_ / digest)) return digest;
   fmt::print(stderr, "unpacking {}\n", source);
-  const TemporaryDirectory work(cache_);
+  const LockedDirectory work(cache_);
   const std::string layout = fmt::format("{}/layout:image", work.path().string());
   const fs::path unpacked = work.path() / "unpacked";
   std::vector<std::string> copy{

@@ -22,7 +22,10 @@
 #include <utility>
 
 #include "core/base/digest.h"
+#include "sim/base/user_files.h"
+#include "sim/linux/base/cannot_simulate.h"
 #include "sim/linux/base/file_descriptor.h"
+#include "sim/linux/disk/scratch_space.h"
 #include "sim/programs/base/json.h"
 
 namespace pawl::sim::external {
@@ -171,6 +174,7 @@ std::filesystem::path cache_directory() {
 
 CachedDisk::CachedDisk(const HostSet& cluster, std::uint32_t index) : path_(cache_directory()) {
   if (path_.empty()) return;
+  remove_abandoned_directories(path_);
   const Digest key = cache_key(cluster, index);
   path_ /= fmt::format("{}{:016x}{:016x}", kCachedDiskPrefix, key.high, key.low);
 }
@@ -200,20 +204,24 @@ std::optional<DiskImage> CachedDisk::load() const {
 
 void CachedDisk::store(const DiskImage& image, const RealInputs& inputs) const {
   if (path_.empty()) return;
-  std::error_code error;
-  std::filesystem::create_directories(path_.parent_path(), error);
+  std::error_code error = create_result_directory(path_.parent_path());
   std::uint64_t size = 0;
   for (const auto& [id, content] : image.contents)
     for (const auto& [begin, end] : content.differences({}).ends) size += end - begin;
   // The runs may need the same file system.
   if (std::filesystem::space(path_.parent_path(), error).available / 4 < size) return;
+  std::optional<LockedDirectory> work;
+  try {
+    work.emplace(path_.parent_path());
+  } catch (const CannotSimulate&) {
+    return;
+  }
+  const std::filesystem::path partial = work->path() / "disk";
   // Only its owner can read such a file.
-  std::string partial = path_.string() + '-' + std::string(6, 'X');
-  std::FILE* const out = fdopen(mkostemp(partial.data(), O_CLOEXEC), "w");
+  std::FILE* const out = fdopen(open(partial.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600), "w");
   if (out == nullptr) return;
   const bool is_written = write_cached_disk(out, image, inputs);
-  if (std::fclose(out) != 0 || !is_written || std::rename(partial.c_str(), path_.c_str()) != 0)
-    std::filesystem::remove(partial, error);
+  if (std::fclose(out) == 0 && is_written) std::filesystem::rename(partial, path_, error);
   trim_cache(path_);
 }
 

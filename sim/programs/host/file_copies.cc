@@ -7,6 +7,7 @@
 
 #include "sim/base/user_files.h"
 #include "sim/linux/base/cannot_simulate.h"
+#include "sim/programs/host/disk_cache.h"
 
 namespace pawl::sim::external {
 namespace {
@@ -21,9 +22,12 @@ void require_copy(bool is_ok, const std::string& what) {
   if (!is_ok) throw CannotSimulate(what);
 }
 
-/// A project that mounts its own directory must not see the evidence of its runs, or a replay would differ.
+/// A project that mounts its own directory must not see the results of its runs, or a replay would differ.
 bool is_left_out_of_bind(const fs::path& path) {
-  return path.filename() == "pawl-failures" || path.filename() == ".git" || path.extension() == ".textproto";
+  std::error_code error;
+  return path.filename() == "pawl-failures" || path.filename() == ".git" ||
+         path.extension() == ".textproto" || is_result(path) ||
+         fs::equivalent(path, cache_directory(), error);
 }
 
 }  // namespace
@@ -71,7 +75,7 @@ std::string FileCopies::content_of(const fs::path& path) {
                                          kCopiedBytesMax >> 20U, path.string())
                            : fmt::format("files: a block may have {} MiB; put large programs on PATH",
                                          kCopiedBytesMax >> 20U));
-  // The results of an earlier campaign may lie in a directory that is mounted.
+  // A mounted directory is copied without the outputs, so none of its files can be overwritten.
   const std::string complaint = is_of_bind_ && !files_.empty() ? "" : claim_input(path);
   require_copy(complaint.empty(), complaint);
   std::ifstream in(path, std::ios::binary);

@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 
+#include "sim/cli/interrupt.h"
 #include "sim/linux/base/text.h"
 #include "sim/linux/net/segmentation.h"
 #include "sim/programs/host/cpu_pin.h"
@@ -51,6 +52,7 @@ class LoneCommand {
   const HostRecord& record() const { return record_; }
 
   void step() {
+    if (is_interrupted()) throw CommandFailure("was interrupted");
     machine_.set_time(kUptime.ns + elapsed_.ns, wall_begin_ + elapsed_.ns, SimTime{});
     const std::optional<RunningCommand::Output> output = machine_.run(HostMachine::kMain);
     machine_.exchange();
