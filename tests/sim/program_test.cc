@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <regex>
 #include <sstream>
 #include <string>
 
@@ -27,6 +28,8 @@ Said pawl_sim(const std::string& arguments) {
   for (std::size_t got = 0; (got = fread(buffer.data(), 1, buffer.size(), pipe)) > 0;)
     said.text.append(buffer.data(), got);
   said.code = WEXITSTATUS(pclose(pipe));
+  // The lines of progress depend on the speed of the machine.
+  said.text = std::regex_replace(said.text, std::regex(R"(  \d+ of \d+ (runs after \d+ )?s: .*\n)"), "");
   return said;
 }
 
@@ -48,11 +51,12 @@ bool contains(const std::string& text, const std::string& part) {
 
 const std::string kQuiet = PAWL_SOURCE_DIR "/scenarios/quiet.textproto";
 
-TEST(Program, AGoodRunExitsZeroWithOneLine) {
+TEST(Program, AGoodRunExitsZeroWithItsSummaryAndResult) {
   const Said said = pawl_sim("run " + kQuiet + " --seed 3 --runs 2 --jobs 2");
   EXPECT_EQ(said.code, 0) << said.text;
   EXPECT_TRUE(contains(said.text, "2 runs, 0 violations, 0 unknown")) << said.text;
-  EXPECT_EQ(std::count(said.text.begin(), said.text.end(), '\n'), 1) << said.text;
+  EXPECT_EQ(std::count(said.text.begin(), said.text.end(), '\n'), 2) << said.text;
+  EXPECT_TRUE(said.text.ends_with("\nPASS: 2 runs\n")) << said.text;
 }
 
 TEST(Program, HashPrintsSeedAndHash) {

@@ -124,7 +124,8 @@ class Quick(ClientsTest):
             written = re.findall("wrote (.*)", self.sim(f"init {scenario.stem}"))
             lists = re.findall(r'(?:files|templates): (\[.*?]|".*?")', scenario.read_text())
             named = re.findall('"([^"]*)"', " ".join(lists))
-            self.assertEqual({scenario.name, *named}, set(written))
+            # The user installs the packages of Node.
+            self.assertEqual({scenario.name, *named} - {"node_modules"}, set(written))
             for name in written:
                 self.assertEqual((scenario.parent / name).read_text(), (self.directory / name).read_text())
                 (self.directory / name).unlink()
