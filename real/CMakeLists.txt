@@ -43,7 +43,7 @@ pawl_parses(pawl_real_wrong_port)
 pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net/queues.cc host/event_text.cc
              host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
              host/clock_watch.cc host/limit_usage.cc host/meter.cc host/orders.cc host/stand_in.cc host/node_status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc peers/rejections.cc
-             peers/host_resolver.cc peers/rival_text.cc
+             peers/host_resolver.cc peers/listen_address.cc peers/rival_text.cc
              healing/healer.cc healing/outvoted.cc healing/renewal.cc healing/restore_check.cc
              host/disk_quota.cc host/event_log.cc host/history_trimmer.cc host/large_replies.cc host/admission.cc host/readiness.cc host/client_requests.cc host/node_storage.cc host/peer_sender.cc
              host/activity.cc host/busy_signal.cc host/deletion_log.cc host/request_summary.cc host/request_tracer.cc base/memory_watch.cc

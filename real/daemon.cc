@@ -30,6 +30,7 @@
 #include "real/net/listener.h"
 #include "real/options/changes.h"
 #include "real/options/exposure.h"
+#include "real/peers/listen_address.h"
 #include "real/peers/peers.h"
 #include "real/shutdown.h"
 #include "real/supervision.h"
@@ -105,11 +106,12 @@ class NodeRun {
 
   std::expected<End, Failure> run() {
     // Listening comes first, so that a port that is taken is found before a directory is made.
-    const Address peer = config_.is_peer_given
-                             ? config_.peer
-                             : KeptCluster::known_address(config_.data).value_or(config_.peer);
+    const std::optional<identity::KnownCluster> stored = KeptCluster::read_stored(config_.data);
+    const Address peer =
+        config_.is_peer_given || !stored ? config_.peer : stored->addresses.at(stored->self.node);
     if (const auto closed = refuse_open_ports(config_, peer); !closed) return std::unexpected(closed.error());
-    auto peer_socket = listen(loop_, peer, {.clients = "peers", .flag = "--peer"});
+    auto peer_socket =
+        listen(loop_, peer_listen_address(peer, config_, stored), {.clients = "peers", .flag = "--peer"});
     if (!peer_socket) return std::unexpected(peer_socket.error());
     if (const auto bound = ports_.listen(loop_, [this] { return progress_.phase(); }); !bound)
       return std::unexpected(bound.error());
@@ -149,6 +151,7 @@ class NodeRun {
             .data_folder = directory_.folder().path(),
             .folder_is_current = [this] { directory_.confirm(); },
             .outvoted = [this](LogIndex index) { return mark_outvoted(directory_.folder(), index); },
+            .init_user = config_.init_user,
             .is_insecure = config_.is_insecure,
             .readmits = config_.readmit == Readmit::Auto,
             .state_bytes_per_second = state_bytes_per_second()};

@@ -99,6 +99,7 @@ std::expected<node::Options, Failure> DataDirectory::prepare(const std::vector<n
   options.retention = retention_for(*folder_, options.retention);
   options.zone = config_.zone;
   options.raft.may_be_old = may_be_old_;
+  options.is_copy = may_be_old_ && is_known_copy(provenance_);
   if (auto checked = check_restored_voter(*folder_, provenance_, options.raft, boots.front().raft); !checked)
     return std::unexpected(checked.error());
   if (!options.raft.may_be_old) {

@@ -10,12 +10,12 @@ using FeatureLevel = std::uint32_t;
 
 /// Of a log entry or a configuration that records no level.
 inline constexpr FeatureLevel kNoLevel = 0;
-/// The lowest level that a node serves or proposes, whatever its log says: that of release 0.4.0. Entries of
+/// The lowest level that a node serves or proposes, whatever its log says: that of release 0.5.0. Entries of
 /// lower levels are only replayed (core/machine/legacy).
-inline constexpr FeatureLevel kOldestLevel = 5;
-/// From this level on, every node reads transaction tokens in parts.
-inline constexpr FeatureLevel kTokenPartsLevel = 6;
+inline constexpr FeatureLevel kOldestLevel = 6;
+/// From this level on, a sequence goes back only on request, and a create makes it permanent.
+inline constexpr FeatureLevel kSequenceGuardLevel = 7;
 /// The highest level that this binary supports, and that of a new cluster.
-inline constexpr FeatureLevel kSupportedLevel = 6;
+inline constexpr FeatureLevel kSupportedLevel = 7;
 
 }  // namespace pawl

@@ -42,12 +42,16 @@ Acquaintances::Acquaintances(Membership membership, wire::Greeting own, std::opt
   const KnownCluster& known = membership_.known();
   if (membership_.is_held() || (!known.source.empty() && known.addresses.size() > 1))
     listening_ = listening_time(known.addresses.at(known.self.node));
+  follow_takeover();
 }
 
 std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::Greeting greeting,
                                                    const std::string& host) {
   const NodeId self = membership_.known().self.node;
   std::optional<Address> place = place_of(greeting.peer_address, host);
+  if (greeting.takeover_step != wire::TakeoverStep::None)
+    return hear_takeover(connection, {std::move(greeting), std::move(place)});
+  if (takeover_callers_.contains(connection)) return std::unexpected(Rebuff::OtherCluster);
   if (note_earlier_cluster(greeting, place) && !is_member(greeting.birth.from.node))
     return std::unexpected(Rebuff::FormerPeer);
   if (membership_.is_foreign(greeting.birth.record)) {
@@ -124,6 +128,8 @@ void Acquaintances::listen_anew() {
     if (membership_.known().source.empty() && membership_.is_kin(greeting.birth.record) &&
         is_cluster_name(greeting.source))
       membership_.set_source(greeting.source);
+    if (!greeting.succession.empty() && membership_.is_kin(greeting.birth.record))
+      membership_.merge_succession(decode_succession(greeting.succession));
     if (membership_.known().first_admin.empty() && membership_.is_kin(greeting.birth.record))
       membership_.set_first_admin(greeting.first_admin);
     if (is_newcomer(greeting) && keeps_up(greeting, membership_)) newcomers_.push_back(member_at(node));
@@ -132,6 +138,7 @@ void Acquaintances::listen_anew() {
   std::erase_if(greetings_,
                 [&](const auto& it) { return !is_member(it.first) && !voices_.contains(it.first); });
   compare_with_rivals();
+  follow_takeover();
 }
 
 /// A node that yields gets no entries, so its own log may be behind what the other members say.
@@ -199,7 +206,7 @@ bool Acquaintances::is_newcomer(const wire::Greeting& greeting) const {
 }
 
 std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, const node::FromPeer& said) {
-  if (yields() || delays_serving() || other_clusters_.has(connection)) return std::nullopt;
+  if (yields() || delays_serving() || is_from_other_cluster(connection)) return std::nullopt;
   const Speaker& speaker = speakers_.at(connection);
   const wire::Greeting& greeting = speaker.greeting;
   if (!is_compatible(greeting)) return std::nullopt;
@@ -222,6 +229,7 @@ std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, c
 }
 
 void Acquaintances::ended(Connection connection) {
+  takeover_callers_.erase(connection);
   if (speakers_.erase(connection) == 0 && !other_clusters_.ended(connection)) return;
   listen_anew();
   adopt_levels();
@@ -237,6 +245,7 @@ void Acquaintances::follow(const raft::Configuration& newest, const raft::Member
   // With a second voter, the node cannot serve before it has heard its own cluster.
   if (!has_one_voter(settled.members)) listening_.reset();
   compare_with_rivals();
+  follow_takeover();
 }
 
 std::optional<Refusal> Acquaintances::refusal() const {
@@ -283,6 +292,7 @@ wire::Greeting Acquaintances::greeting_to(NodeId node) const {
   greeting.levels = own_levels();
   greeting.source = known.source;
   greeting.first_admin = known.first_admin;
+  greeting.succession = encode_succession(known.succession);
   if (membership_.could_found()) {
     greeting.order = membership_.order();
     greeting.earlier_cluster = known.earlier_cluster;

@@ -13,7 +13,7 @@
 //   2. end, if there is a refusal()
 //   3. tell each whom it is connected with greeting_to(), if that has changed, and keep connections to
 //   links()
-//      and to the doors of known().join
+//      and to the doors of known().join, and likewise to takeover_links() with greeting_on()
 //   4. run a node, from the moment at which membership().has_begun()
 //   5. resolve hosts_to_resolve()
 //
@@ -62,6 +62,40 @@ struct InitRefusal {
   };
   Why why = Why::Exists;
   NodeId node;
+};
+
+/// The operator's command `pawl takeover`.
+struct TakeoverOrder {
+  /// Peer addresses of old nodes, beside those that the cluster knows.
+  std::vector<std::string> addresses{};
+  bool is_forced = false;
+  /// The old nodes are gone for good.
+  bool forgets = false;
+};
+
+struct TakeoverRefusal {
+  enum class Why : std::uint8_t {
+    NotRestored,     ///< The cluster has no predecessor, or is a drill.
+    Yields,          ///< This node may not serve itself.
+    Ended,           ///< An earlier order has said that the old nodes are gone.
+    InvalidAddress,  ///< The one in `addresses` cannot be called, or is one too many.
+    NoAddresses,     ///< Neither the backup nor the order has any.
+    Asking,          ///< The old nodes have not had time to respond, so the order must be repeated.
+    SourceServes,    ///< The nodes at `addresses` have a quorum.
+    Unanswered,      ///< Something at `addresses` accepts connections, but does not respond.
+  };
+  Why why = Why::NotRestored;
+  std::vector<std::string> addresses{};
+};
+
+/// A connection that this node keeps to a node of a predecessor, or of a successor.
+struct TakeoverLink {
+  /// The address to connect to.
+  std::string to;
+  /// The address at which the successor calls the predecessor.
+  std::string old_address;
+  bool is_response = false;
+  auto operator<=>(const TakeoverLink&) const = default;
 };
 
 /// A node that is there, is no member, and asks to become one.
@@ -117,6 +151,17 @@ class Acquaintances {
   /// The members of earlier clusters that have called this process, and their addresses.
   const std::map<NodeId, std::string>& former_peers() const { return former_peers_; }
 
+  // -- replacing an earlier cluster (takeover.cc) --
+
+  std::expected<void, TakeoverRefusal> take_over(const TakeoverOrder& order, Instant now);
+  std::set<TakeoverLink> takeover_links() const;
+  wire::Greeting greeting_on(const TakeoverLink& link) const;
+  /// The host has made that connection.
+  void connected(const TakeoverLink& link);
+  /// The mark for clients (succession.h). It is empty while the node yields, so that no client learns the
+  /// mark of a restore that was a mistake.
+  std::string mark() const;
+
   // -- feature levels (finalization.cc) --
 
   /// A cluster that this node bootstraps starts at `level`, or at the highest that all its members support.
@@ -139,14 +184,16 @@ class Acquaintances {
   /// Other clusters with nodes at the addresses of this restored node's members. Their connections stay open,
   /// but nothing that they say counts.
   std::vector<Rival> rivals() const { return other_clusters_.rivals_at(vacant_addresses()); }
-  bool is_from_other_cluster(Connection connection) const { return other_clusters_.has(connection); }
+  bool is_from_other_cluster(Connection connection) const {
+    return other_clusters_.has(connection) || takeover_callers_.contains(connection);
+  }
   std::set<std::string> hosts_to_resolve() const {
     return other_clusters_.hosts_to_resolve(vacant_addresses());
   }
   /// The one that serves in this cluster's place right now.
   const std::optional<Rival>& preferred_rival() const { return preferred_; }
-  /// From when it first has such a rival until initialize(), this node hears no peer, and its host refuses
-  /// all requests.
+  /// From when it first has such a rival, or a successor's order, until initialize(), this node hears no
+  /// peer, and its host refuses all requests.
   bool yields() const { return !membership_.known().yielded_to.empty(); }
   /// A restored cluster yields only while it has one voter. So it admits no other as long as the old cluster
   /// could return with a majority of the members' addresses.
@@ -172,6 +219,14 @@ class Acquaintances {
     NodeId node() const { return greeting.birth.from.node; }
   };
 
+  /// The node asks the old nodes whether they serve, before it takes an order to replace them.
+  struct Probe {
+    std::set<std::string> addresses;
+    Instant began;
+    /// Those that have accepted a connection.
+    std::set<std::string> reached{};
+  };
+
   bool is_member(NodeId node) const { return membership_.known().addresses.contains(node); }
   bool may_call(const Speaker& speaker) const;
   bool has_moved(NodeId member) const;
@@ -184,6 +239,13 @@ class Acquaintances {
   void follow_order(const wire::Greeting& greeting);
   void follow_bootstrap();
   void listen_anew();
+  std::expected<void, Rebuff> hear_takeover(Connection connection, Speaker caller);
+  void follow_takeover();
+  std::optional<TakeoverRefusal> judge_probe() const;
+  bool is_predecessor(const wire::Greeting& greeting) const;
+  bool orders_to_yield(const wire::Greeting& greeting) const;
+  bool is_called_by_successor() const;
+  bool is_own_address(const std::string& address) const;
   ClusterRank own_rank() const;
   void compare_with_rivals();
   /// Of the members that are not connected.
@@ -205,6 +267,9 @@ class Acquaintances {
   std::set<NodeId> refusing_;
   OtherClusters other_clusters_;
   std::optional<Rival> preferred_;
+  /// The connections whose handshakes have a step of a takeover.
+  std::map<Connection, Speaker> takeover_callers_;
+  std::optional<Probe> probe_;
   std::map<Connection, Speaker> speakers_;
   /// Of each node that is connected, the one that is taken for it.
   std::map<NodeId, Connection> voices_;

@@ -62,8 +62,12 @@ std::expected<KnownCluster, Refusal> later_start(const CommandLine& line, KnownC
   if (stage == birth::Stage::New && (line.groups || !line.members.empty()))
     known.groups = groups_wanted(line);
   if (line.groups && *line.groups != known.groups) return std::unexpected(Refusal::OtherGroups);
-  if (!line.join.empty() && stage != birth::Stage::New && stage != birth::Stage::Guest)
+  // A restore or recovery puts its result under a configuration that may be years old.
+  const bool is_restored = !known.source.empty() && stage == birth::Stage::Open;
+  if (!line.join.empty() && stage != birth::Stage::New && stage != birth::Stage::Guest && !is_restored)
     return std::unexpected(Refusal::NoJoiner);
+  if (is_restored && known.given.empty() && known.record.members.size() > 1)
+    known.given = line.members.empty() ? known.addresses : line.members;
   if (!line.join.empty() && stage == birth::Stage::New) {
     known.join = line.join;
     known.addresses = {{line.id, line.peer}};

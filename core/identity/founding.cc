@@ -26,10 +26,11 @@ std::expected<void, InitRefusal> Acquaintances::initialize(bool is_forced, std::
   const KnownCluster& known = membership_.known();
   const auto refuse = [](Why why, NodeId node) { return std::unexpected(InitRefusal{why, node}); };
   if (yields()) {
-    if (preferred_) return refuse(Why::RivalRuns, known.self.node);
+    if (preferred_ || is_called_by_successor()) return refuse(Why::RivalRuns, known.self.node);
     if (!is_forced) return refuse(Why::InDoubt, known.self.node);
     PAWL_SOMETIMES("identity.operator-ends-a-yielding");
     membership_.set_yielded_to({});
+    membership_.set_replaced_by({});
     return {};
   }
   if (!membership_.could_found() || hears_a_founded_cluster()) return refuse(Why::Exists, known.self.node);

@@ -10,6 +10,7 @@
 #include "core/base/feature_level.h"
 #include "core/base/ids.h"
 #include "core/birth/birth.h"
+#include "core/identity/succession.h"
 
 namespace pawl::identity {
 
@@ -19,7 +20,8 @@ struct KnownCluster {
   /// Of all members and of this node.
   AddressBook addresses;
   /// What `--members` said last, and what the log said last. Only what one of them says anew changes
-  /// `addresses`: a start with last year's command line takes nothing back.
+  /// `addresses`: a start with last year's command line takes nothing back. `given` is empty until the first
+  /// start of a restored node, whose command line is older than the members that the restore was given.
   AddressBook given;
   AddressBook told;
   /// Whom a new folder asks for its cluster; empty once it knows one.
@@ -36,10 +38,13 @@ struct KnownCluster {
   /// The name of a cluster that called this empty directory as a member. It counts until the record is
   /// settled.
   std::string earlier_cluster{};
-  /// The name of the cluster to which this restored node yields; empty if it may serve.
+  /// The name of the cluster to which this node yields; empty if it may serve.
   std::string yielded_to{};
+  /// The same name if that cluster is a successor which has taken over; otherwise empty.
+  std::string replaced_by{};
   /// The user whom `pawl init` made the administrator; empty if the cluster began without access control.
   std::string first_admin{};
+  Succession succession{};
   bool operator==(const KnownCluster&) const = default;
 };
 

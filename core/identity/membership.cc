@@ -38,6 +38,15 @@ bool is_cluster_name(std::string_view text) {
   return text.size() == 32 && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
+Ancestry ancestry_of(const KnownCluster& known) {
+  const Succession& succession = known.succession;
+  Ancestry ancestry{.family = succession.family.empty() ? cluster_name(known.record) : succession.family,
+                    .restored_at_us = succession.restored_at_us};
+  for (const auto& [node, address] : known.addresses) ancestry.peer_addresses.push_back(text_of(address));
+  std::ranges::move(succession.untold_addresses(), std::back_inserter(ancestry.peer_addresses));
+  return ancestry;
+}
+
 Membership::Membership(KnownCluster known, Bootstrap bootstrap)
     : known_(std::move(known)),
       bootstrap_(bootstrap),

@@ -20,6 +20,7 @@ namespace pawl::identity {
 /// 32 hexadecimal digits that no other cluster has; empty until its first members are settled.
 std::string cluster_name(const birth::Record& record);
 bool is_cluster_name(std::string_view text);
+Ancestry ancestry_of(const KnownCluster& known);
 
 /// When an empty node starts a new cluster. Until then it is held, but still joins one that others have
 /// started.
@@ -85,6 +86,8 @@ class Membership {
   void take_order(birth::Order order, std::string admin);
   void set_earlier_cluster(std::string name) { known_.earlier_cluster = std::move(name); }
   void set_yielded_to(std::string name) { known_.yielded_to = std::move(name); }
+  void set_replaced_by(std::string name) { known_.replaced_by = std::move(name); }
+  void merge_succession(const Succession& news) { known_.succession.merge(news); }
   void set_first_admin(std::string name) { known_.first_admin = std::move(name); }
   void set_source(std::string name) { known_.source = std::move(name); }
   void raise_level(FeatureLevel level) { known_.level = std::max(known_.level, level); }

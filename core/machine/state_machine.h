@@ -112,8 +112,10 @@ class StateMachine {
   struct DeletedSequence {
     std::string name;
     std::int64_t last_value = 0;
+    /// An alteration has set the sequence back, and it still exists.
+    bool is_rewind = false;
   };
-  /// Those that requests of the latest entry deleted, for the node's log.
+  /// Those that requests of the latest entry deleted or set back, for the node's log.
   const std::vector<DeletedSequence>& deleted_sequences() const { return deleted_sequences_; }
 
   /// Whether anything may end as time passes, and when the leader must next log an entry for that.
@@ -243,6 +245,7 @@ class StateMachine {
   Outcome change(const SequenceReserve& reserve, Applying& applying);
   Outcome change(const SequenceDelete& remove, Applying& applying);
   Outcome change(const SequenceAlter& alter, Applying& applying);
+  void make_permanent(const std::string& name, SequenceTable::Place place, Applying& applying);
   /// None: the root has no more numbers.
   SequenceTable::Place begin_sequence(const std::string& name, const SequenceParameters& parameters,
                                       Applying& applying);

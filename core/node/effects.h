@@ -143,9 +143,13 @@ struct TimerFired {};
 /// the failed write is never Persisted, and what the node holds in memory is still true.
 struct Retire {};
 
+/// The operator confirms that this node's data directory, which is a copy, lacks nothing that its member has
+/// promised (group/inquiry.h).
+struct ConfirmCopy {};
+
 using Input =
     std::variant<FromPeer, FromClient, Persisted, RowsPersisted, PeerGone, DiskRoom, RowsRead, GuestHeard,
-                 ChangeMembers, HandOver, EndChange, PeerBack, TimerFired, Retire, ValuesRead>;
+                 ChangeMembers, HandOver, EndChange, PeerBack, TimerFired, Retire, ValuesRead, ConfirmCopy>;
 
 // -- effects --
 
@@ -233,10 +237,11 @@ struct HoldNotice {
   /// Printable.
   std::string keys;
 };
-/// A request has deleted a sequence.
+/// A request has deleted a sequence, or has set it back.
 struct SequenceDeleted {
   std::string name;
   std::int64_t last_value = 0;
+  bool is_rewind = false;
 };
 using Event = std::variant<raft::Event, Applied, Refused, DiskNews, StateDiffers, FolderInQuestion,
                            HoldNotice, SequenceDeleted>;

@@ -95,6 +95,8 @@ class Node {
   std::uint64_t count_led() const { return led_count_; }
   /// The highest feature level in any group's log, committed or not, and at least kOldestLevel.
   FeatureLevel highest_level() const;
+  /// Whether some group waits for ConfirmCopy, because a majority of its voters are copies.
+  bool awaits_operator() const;
   const CommitCounts& commit_counts() const;
   const ValueCache& cache() const { return cache_; }
   /// Takes effect with the next step. A node that is never told has no disk quota.
@@ -181,6 +183,7 @@ class Node {
   void take(DiskRoom input);
   void take(PeerGone input);
   void take(Retire input);
+  void take(ConfirmCopy input);
 
   // rounds.cc: what a node does of its own accord.
   void hear(NodeId member, Instant now, const Pulse& pulse);

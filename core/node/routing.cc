@@ -40,6 +40,7 @@ void Node::route(Input& input, Work& work) {
   std::visit(Overloaded{[&](FromPeer& it) { route(it, work); }, [&](FromClient& it) { route(it, work); },
                         [&](Persisted& it) { take(it, work.now.monotonic); }, [&](DiskRoom& it) { take(it); },
                         [&](PeerGone& it) { take(it); }, [&](Retire& it) { take(it); }, [](TimerFired&) {},
+                        [&](ConfirmCopy& it) { take(it); },
                         [&](RowsPersisted& it) {
                           places_[it.group.value].inputs.emplace_back(it);
                           leave_for_later(it.group);
@@ -198,6 +199,18 @@ void Node::take(PeerGone input) {
     leave_for_later(id);
   }
   if (is_news) miss(input.peer);
+}
+
+void Node::take(ConfirmCopy input) {
+  for (GroupId id; id.value < places_.size(); id = id.next()) {
+    places_[id.value].inputs.emplace_back(input);
+    leave_for_later(id);
+  }
+}
+
+bool Node::awaits_operator() const {
+  return options_.is_copy &&
+         std::ranges::any_of(places_, [](const Place& it) { return it.group.awaits_operator(); });
 }
 
 void Node::take(Retire input) {

@@ -192,8 +192,11 @@ std::string SequenceSuspension::apply(std::vector<machine::Row>& rows, bool is_s
     if (ends_suspended) {
       sequence->parameters.initial = sequence->current;
       sequence->revision = mark;
+      if (level >= kSequenceGuardLevel) sequence->parameters.last_issued = sequence->current;
     } else {
       steps = std::min(skip.value_or(0), steps);
+      // The old cluster may have issued the values that are skipped.
+      if (steps > 0) sequence->parameters.last_issued.reset();
     }
     // Modular arithmetic is exact, because the result is within the sequence's bounds.
     sequence->current =

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/feature_level.h"
 #include "core/base/time.h"
 #include "core/machine/row.h"
 #include "core/recovery/data_age.h"
@@ -59,6 +60,8 @@ struct SequenceSuspension {
   std::uint64_t mark = 0;
   /// Values to skip instead of suspending a sequence.
   std::optional<std::uint64_t> skip;
+  /// The level of the new cluster decides whether a suspended sequence can record its last known value.
+  FeatureLevel level = kSupportedLevel;
 
   /// Whether apply() leaves the row suspended. A sequence that was already suspended stays so, even in a
   /// group that lacks no writes. Sequences that cycle or follow the clock never change.

@@ -87,7 +87,8 @@ Result<> prevent_repeats(Recovered& recovered, bool is_one_instant, const Rebuil
   const auto base = choose_counter_base(recovered.states, age, options.epoch);
   if (!base) return std::unexpected(base.error());
   recovered.counter_base = *base;
-  const SequenceSuspension suspension{find_mark(recovered.states.front()), *base, options.skip};
+  const SequenceSuspension suspension{find_mark(recovered.states.front()), *base, options.skip,
+                                      recovered.level};
   if (auto recorded = record_mark(recovered, suspension, values); !recorded) return recorded;
   if (!is_one_instant) reconcile_ranges(recovered.states);
   restart_history(recovered.states, std::max(*base, revision_bound(recovered.states, age)));

@@ -5,8 +5,10 @@
 namespace pawl::recovery {
 
 machine::Transaction restart_of(const machine::Sequence& sequence, std::int64_t next) {
+  // A sequence that was suspended below kSequenceGuardLevel looks exhausted to the state machine.
+  const bool is_at_its_end = machine::values_left(sequence.parameters, sequence.current) == 0;
   return {{machine::SequenceStands{sequence.name, sequence.incarnation, sequence.revision}},
-          {machine::SequenceAlter{.name = sequence.name, .restart = next}}};
+          {machine::SequenceAlter{.name = sequence.name, .restart = next, .rewind = is_at_its_end}}};
 }
 
 std::optional<std::int64_t> value_after_skip(const machine::Sequence& suspended, std::uint64_t count) {
@@ -29,10 +31,10 @@ std::expected<machine::Transaction, Error> resume_at(const machine::Sequence& se
   if (sequence.parameters.increment > 0 ? next > last : next < last) return restart_of(sequence, next);
   const std::string subject = suspended ? "the sequence is suspended and had already reached "
                                         : "the sequence is not suspended and has reached ";
-  return std::unexpected(
-      Error{ErrorCode::Conflict,
-            subject + std::to_string(last) +
-                "; give a value beyond that, or use alter-sequence --restart to issue values again"});
+  return std::unexpected(Error{
+      ErrorCode::Conflict,
+      subject + std::to_string(last) +
+          "; give a value beyond that, or use alter-sequence --restart with --rewind to issue values again"});
 }
 
 }  // namespace pawl::recovery

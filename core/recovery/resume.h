@@ -10,7 +10,7 @@
 
 namespace pawl::recovery {
 
-/// Fails if the sequence has changed since it was read.
+/// Fails if the sequence has changed since it was read. The caller has checked that `next` is a new value.
 machine::Transaction restart_of(const machine::Sequence& sequence, std::int64_t next);
 /// None if no value is left after the skipped ones.
 std::optional<std::int64_t> value_after_skip(const machine::Sequence& suspended, std::uint64_t count);

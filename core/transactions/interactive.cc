@@ -117,6 +117,7 @@ void InteractiveCall::run_steps() {
     if (result_bytes_ > kResultBytesMax)
       return finish(call_error(ErrorCode::Exhausted, "the results would exceed 4 MiB: read less at once"));
     if (at == steps_.size()) return finish();
+    transaction_.work.set_level(port_->feature_level());
     auto progress = transaction_.work.execute(steps_[at], port_->wall());
     if (auto* query = std::get_if<machine::Query>(&progress)) {
       return submit(std::move(*query), [this](const Port::Response& response) {

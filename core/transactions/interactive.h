@@ -38,6 +38,7 @@ class Port {
   virtual void yield(std::function<void()> next) = 0;
   virtual bool is_past_deadline() = 0;
   virtual WallTime wall() = 0;
+  virtual FeatureLevel feature_level() const { return kSupportedLevel; }
   virtual std::uint64_t fresh_id() = 0;
   virtual std::string fresh_key() = 0;
 };

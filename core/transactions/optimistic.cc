@@ -148,7 +148,7 @@ Optimistic::Progress Optimistic::execute_on_name(const Step& step, WallTime now)
     if (auto progress = load(name, record, now)) return *std::move(progress);
     note_use(step, record);
   }
-  auto result = preview(step, skips_read ? Content{} : record.content, now);
+  auto result = preview(step, skips_read ? Content{} : record.content, now, level_);
   if (!result) return result.error();
   if (result->written) {
     if (auto added = add_writes({unconditional(step)}); !added) return added.error();
@@ -241,7 +241,7 @@ std::optional<Optimistic::Progress> Optimistic::load(const Name& name, Record& r
   }
   if (auto query = next_read(name, record)) return *std::move(query);
   while (record.applied < record.writes.size()) {
-    const auto result = preview(record.writes[record.applied], record.content, now);
+    const auto result = preview(record.writes[record.applied], record.content, now, level_);
     if (!result) return result.error();
     set_content(record, result->written.value_or(record.content), record.applied + 1);
   }

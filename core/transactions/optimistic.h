@@ -60,6 +60,8 @@ class Optimistic {
   /// An estimate.
   std::size_t memory_bytes() const;
 
+  /// Steps are previewed by the rules of this level. If the cluster's is higher, it may refuse the commit.
+  void set_level(FeatureLevel level) { level_ = level; }
   /// After a Query, pass its outcome to supply() and execute the same step again.
   Progress execute(const machine::Step& step, WallTime now);
   /// An error ends the step. It is the read's own, or Conflict if the transaction has to start again.
@@ -156,6 +158,7 @@ class Optimistic {
   void set_content(Record& record, Content content, std::size_t applied);
 
   State state_;
+  FeatureLevel level_ = kSupportedLevel;
   std::map<Name, Record> records_;
   /// Without a snapshot: the timestamp at which each named space is scanned.
   std::map<std::string, std::uint64_t> scan_timestamps_;

@@ -19,7 +19,8 @@ constexpr std::uint64_t kScratchClock = store::kTimestampMax / 4 * 3;
 /// A state machine that holds one name. It has no locks, so keys go in and out without their sessions.
 class Scratch {
  public:
-  Scratch(Name name, WallTime now) : name_(std::move(name)), context_{.index = {1}, .now = {}, .wall = now} {}
+  Scratch(Name name, WallTime now, FeatureLevel level)
+      : name_(std::move(name)), context_{.index = {1}, .now = {}, .wall = now, .rules = {.level = level}} {}
 
   [[nodiscard]] bool seed(const Content& content) {
     if (!machine_.restore(store::row_of({commit::StoreHead{kScratchClock}})) ||
@@ -108,9 +109,9 @@ machine::StepAnswer provisional(machine::Answer answer, const Content& before) {
   return std::move(answers.front());
 }
 
-std::expected<Preview, Error> run_on_scratch(const machine::Step& step, const Content& content,
-                                             WallTime now) {
-  Scratch scratch(name_of(step), now);
+std::expected<Preview, Error> run_on_scratch(const machine::Step& step, const Content& content, WallTime now,
+                                             FeatureLevel level) {
+  Scratch scratch(name_of(step), now, level);
   if (!scratch.seed(content))
     return std::unexpected(Error{ErrorCode::Exhausted, "the name's revision or size is out of range"});
   const auto* set = store::request_as<store::SetKeyRequest>(step);
@@ -154,14 +155,15 @@ Name name_of(const machine::Condition& condition) {
       condition);
 }
 
-std::expected<Preview, Error> preview(const machine::Step& step, const Content& content, WallTime now) {
+std::expected<Preview, Error> preview(const machine::Step& step, const Content& content, WallTime now,
+                                      FeatureLevel level) {
   if (content.sequence && machine::fails_on_sequence(step))
     return std::unexpected(Error{ErrorCode::WrongType, machine::kNameIsSequence});
   if (const auto* get = store::request_as<store::GetKeyRequest>(step))
     return Preview{store::result({read_entry(*get, content)})};
   if (store::request_as<store::KeyExistsRequest>(step) != nullptr)
     return Preview{store::result({store::KeyExistsReply{.exists = content.entry.has_value()}})};
-  return run_on_scratch(step, content, now);
+  return run_on_scratch(step, content, now, level);
 }
 
 }  // namespace pawl::transactions

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/feature_level.h"
 #include "core/machine/store/operations.h"
 
 namespace pawl::transactions {
@@ -32,7 +33,8 @@ struct Preview {
   std::optional<Content> written{};
 };
 
-/// The step is valid, and has no `append_number`.
-std::expected<Preview, Error> preview(const machine::Step& step, const Content& content, WallTime now);
+/// The step is valid, and has no `append_number`. It follows the rules of `level`.
+std::expected<Preview, Error> preview(const machine::Step& step, const Content& content, WallTime now,
+                                      FeatureLevel level);
 
 }  // namespace pawl::transactions

@@ -172,6 +172,7 @@ class RequestReader {
     auto& create = to.emplace<machine::SequenceCreate>();
     create.name = name;
     create.parameters = read_parameters(from_->parameters(at));
+    create.is_expirable = from_->parameters(at).is_expirable();
     return {};
   }
 
@@ -260,7 +261,7 @@ void write_requests(std::size_t count, const auto& for_each, proto::Command& to)
             [&](const machine::SequenceCreate& create) {
               to.add_kinds(proto::OPERATION_KIND_CREATE);
               to.add_names(texts.add_name(create.name));
-              write_parameters(create.parameters, *to.add_parameters());
+              write_parameters(create, *to.add_parameters());
             },
             [&](const machine::SequenceReserve& asked) {
               to.add_kinds(proto::OPERATION_KIND_RESERVE);

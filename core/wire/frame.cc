@@ -141,6 +141,10 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
   to.set_order(static_cast<std::uint32_t>(greeting.order));
   to.set_earlier_cluster(greeting.earlier_cluster);
   to.set_first_admin(greeting.first_admin);
+  to.set_succession(greeting.succession);
+  to.set_takeover_step(static_cast<std::uint32_t>(greeting.takeover_step));
+  to.set_takeover_address(greeting.takeover_address);
+  to.set_is_replaced(greeting.is_replaced);
   const Levels& levels = greeting.levels;
   to.set_supported_level(levels.supported);
   to.set_directory_level(levels.directory);
@@ -230,6 +234,9 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
   if (from.order() > static_cast<std::uint32_t>(birth::Order::Forced) ||
       from.first_admin().size() > kAddressBytesMax || from.first_admin().contains('\n'))
     return wrong("handshake: invalid order to found a cluster");
+  if (from.takeover_step() > static_cast<std::uint32_t>(TakeoverStep::Response) ||
+      from.takeover_address().size() > kAddressBytesMax)
+    return wrong("handshake: invalid step of a takeover");
   auto word = read_word(from.birth());
   if (!word) return std::unexpected(word.error());
   if (word->from.node != header.origin.sender) return wrong("handshake: node ID does not match the sender");
@@ -252,7 +259,11 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                     .source = from.source(),
                     .order = static_cast<birth::Order>(from.order()),
                     .earlier_cluster = from.earlier_cluster(),
-                    .first_admin = from.first_admin()};
+                    .first_admin = from.first_admin(),
+                    .succession = from.succession(),
+                    .takeover_step = static_cast<TakeoverStep>(from.takeover_step()),
+                    .takeover_address = from.takeover_address(),
+                    .is_replaced = from.is_replaced()};
   if (greeting.levels.required > greeting.levels.directory ||
       greeting.levels.directory > greeting.levels.supported)
     return wrong("handshake: inconsistent feature levels");

@@ -31,7 +31,7 @@ namespace pawl::wire {
 inline constexpr std::size_t kFrameHeaderBytes = 32;
 inline constexpr std::uint16_t kFrameVersion = 7;
 /// The version of a handshake. Releases without feature levels would ignore the level that it requires, but
-/// they reject this version. A new node of release 0.4.0 still greets with kFrameVersion.
+/// they reject this version.
 inline constexpr std::uint16_t kLevelledFrameVersion = 8;
 
 /// Who sends a frame.
@@ -72,6 +72,9 @@ struct Levels {
   bool operator==(const Levels&) const = default;
 };
 
+/// The purpose of a connection between a restored cluster and its predecessor (core/identity/takeover.cc).
+enum class TakeoverStep : std::uint8_t { None, Question, Order, Response };
+
 /// What a node says of itself, first thing on every connection that it opens, and again when it changes.
 struct Greeting {
   /// Where clients find it, "host:port"; empty: it does not serve that protocol.
@@ -103,6 +106,13 @@ struct Greeting {
   birth::Order order = birth::Order::None;
   std::string earlier_cluster{};
   std::string first_admin{};
+  /// The text of identity::Succession.
+  std::string succession{};
+  TakeoverStep takeover_step = TakeoverStep::None;
+  /// With a step: the address at which the restored cluster has called.
+  std::string takeover_address{};
+  /// In a response: the sender has stored that it was replaced.
+  bool is_replaced = false;
   bool operator==(const Greeting&) const = default;
 };
 

@@ -257,6 +257,7 @@ void write_how_far(const node::HowFar& from, proto::HowFar& to) {
   write_position(from.reached->last, *out.mutable_last());
   write_since(from.reached->settled, *out.mutable_settled());
   write_since(from.reached->newest, *out.mutable_newest());
+  out.set_is_copy(from.reached->is_copy);
 }
 
 ReadMessage read_how_far(const proto::HowFar& from) {
@@ -271,7 +272,8 @@ ReadMessage read_how_far(const proto::HowFar& from) {
   word.reached = {.term = {reached.term()},
                   .last = read_position(reached.last()),
                   .settled = *std::move(settled),
-                  .newest = *std::move(newest)};
+                  .newest = *std::move(newest),
+                  .is_copy = reached.is_copy()};
   return word;
 }
 

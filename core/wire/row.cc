@@ -80,7 +80,9 @@ bool view_parameters(FieldReader from, machine::SequenceParameters& to) {
         .min = bound(Parameters::kMinFieldNumber),
         .max = bound(Parameters::kMaxFieldNumber),
         .cycle = from.varint(Parameters::kCycleFieldNumber) != 0,
-        .follows_clock = from.varint(Parameters::kFollowsClockFieldNumber) != 0};
+        .follows_clock = from.varint(Parameters::kFollowsClockFieldNumber) != 0,
+        .is_permanent = from.varint(Parameters::kIsPermanentFieldNumber) != 0,
+        .last_issued = bound(Parameters::kLastIssuedFieldNumber)};
   return from.rest().empty();
 }
 
@@ -297,6 +299,8 @@ void append_row(const machine::SequenceView& sequence, std::string& bytes) {
     if (parameters.max) to.always_zigzag(Parameters::kMaxFieldNumber, *parameters.max);
     to.varint(Parameters::kCycleFieldNumber, parameters.cycle ? 1 : 0);
     to.varint(Parameters::kFollowsClockFieldNumber, parameters.follows_clock ? 1 : 0);
+    to.varint(Parameters::kIsPermanentFieldNumber, parameters.is_permanent ? 1 : 0);
+    if (parameters.last_issued) to.always_zigzag(Parameters::kLastIssuedFieldNumber, *parameters.last_issued);
   };
   to.message(proto::Row::kSequenceFieldNumber, [&] {
     to.message(proto::Sequence::kParametersFieldNumber, write_parameters);

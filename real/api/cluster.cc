@@ -117,6 +117,11 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_cache_room_bytes(from.cache_room_bytes);
   to.set_waiting(from.lineage.waiting);
   to.set_awaits_init(from.lineage.awaits_init);
+  if (const identity::Succession& succession = from.lineage.succession; succession.awaits_takeover()) {
+    to.set_awaits_takeover(true);
+    to.set_takeover_declared(succession.stage == identity::Succession::Stage::Declared);
+    for (const std::string& address : succession.untold_addresses()) to.add_untold_addresses(address);
+  }
   to.set_insecure(from.is_insecure);
   to.set_zone(from.zone);
   for (const node::ZoneReport& zone : from.zones) write_zone(zone, *to.add_zones());
@@ -186,6 +191,10 @@ std::string describe_order(const Order& order) {
                  },
                  [](const node::SetReplicas& it) { return fmt::format("group replicas {}", it.count); },
                  [](const Initialize& it) { return std::string(it.is_forced ? "init --force" : "init"); },
+                 [](const TakeoverOrder& it) {
+                   return fmt::format("takeover{}{}", it.is_forced ? " --force" : "",
+                                      it.forgets ? " --forget" : "");
+                 },
                  [](const FinalizeUpgrade&) { return std::string("upgrade finalize"); }},
       order);
 }
@@ -209,6 +218,10 @@ std::expected<Order, Error> read_order(const Message& request) {
     return node::MoveGroup{.group = {move->group()}, .from = {move->from_node()}, .to = {move->to_node()}};
   if (const auto* set = dynamic_cast<const v1::SetReplicasRequest*>(&request))
     return node::SetReplicas{set->replicas()};
+  if (const auto* takeover = dynamic_cast<const v1::TakeOverRequest*>(&request))
+    return TakeoverOrder{.addresses = {takeover->addresses().begin(), takeover->addresses().end()},
+                         .is_forced = takeover->force(),
+                         .forgets = takeover->forget()};
   PAWL_CHECK(request.GetDescriptor() == v1::FinalizeUpgradeRequest::descriptor());
   return FinalizeUpgrade{};
 }

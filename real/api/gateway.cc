@@ -53,18 +53,19 @@ void Gateway::stop() {
   if (worker_->thread.joinable()) worker_->thread.join();
 }
 
-auth::Identified Gateway::checked_by(Rule rule, auth::Identified done) const {
-  return [this, rule = std::move(rule), done = std::move(done)](const auth::Identity& identity) {
+auth::Identified Gateway::checked_by(const CallContext& context, Rule rule, auth::Identified done) const {
+  return [this, address = context.client_address, rule = std::move(rule),
+          done = std::move(done)](const auth::Identity& identity) {
     const auth::Denial denial = identity ? rule(identity->get()) : identity.error();
     if (!denial) return done(identity);
-    access_.audit().denial(*denial);
+    access_.audit().denial(*denial, address);
     done(std::unexpected(*denial));
   };
 }
 
 void Gateway::require(const CallContext& context, Rule rule, auth::Identified done) const {
   if (edge() == nullptr) return done(std::unexpected(still_starting()));
-  access_.identify(login_of(context), checked_by(std::move(rule), std::move(done)));
+  access_.identify(login_of(context), checked_by(context, std::move(rule), std::move(done)));
 }
 
 Cancel Gateway::guard(const CallContext& context, Rule rule, std::shared_ptr<ReplySink> sink,
@@ -94,7 +95,7 @@ void Gateway::submit(const CallContext& context, wire::ApiAsk ask, std::function
                      const auth::Identity& identity) mutable {
     if (identity && lists_spaces(ask.content))
       return list_spaces(*this, *identity, deadline, ask.content, std::move(done));
-    if (auto denial = access_.authorize(identity, ask.content))
+    if (auto denial = access_.authorize(identity, ask.content, caller.address))
       return done({.outcome = std::unexpected(*std::move(denial)),
                    .leader = kNobody,
                    .leader_addresses = {},
@@ -119,16 +120,20 @@ void Gateway::status(const CallContext& /*context*/,
 
 void Gateway::order(const CallContext& context, Order order, std::function<void(Ordered)> done) const {
   const bool is_init = std::holds_alternative<Initialize>(order);
-  auto pass_on = [this, order = std::move(order), done = std::move(done)](const auth::Identity& identity) {
+  auto pass_on = [this, address = context.client_address, order = std::move(order),
+                  done = std::move(done)](const auth::Identity& identity) {
     if (!identity) return done({identity.error(), kNobody, {}});
-    edge()->order(order, [this, user = *identity, action = describe_order(order), done](Ordered ordered) {
-      if (user) access_.audit().action(user.get(), action, ordered.refusal);
-      done(std::move(ordered));
-    });
+    edge()->order(order,
+                  [this, address, user = *identity, action = describe_order(order), done](Ordered ordered) {
+                    if (ordered.refusal && ordered.refusal->code == ErrorCode::PermissionDenied)
+                      access_.audit().denial(*ordered.refusal, address);
+                    if (user) access_.audit().action(user.get(), action, ordered.refusal);
+                    done(std::move(ordered));
+                  });
   };
   if (!is_init || edge() == nullptr) return require(context, auth::require_admin, std::move(pass_on));
   // A node that waits for this order cannot confirm its policy.
-  access_.identify_locally(login_of(context), checked_by(auth::require_admin, std::move(pass_on)));
+  access_.identify_locally(login_of(context), checked_by(context, auth::require_admin, std::move(pass_on)));
 }
 
 Cancel Gateway::watch(const CallContext& context, client::WatchSpec spec, std::shared_ptr<ReplySink> sink) {

@@ -42,6 +42,7 @@ class Gateway {
   backup::Source* backups() const { return edge() == nullptr ? nullptr : backups_; }
   /// Null before open().
   Edge* edge() const { return edge_.load(std::memory_order_acquire); }
+  FeatureLevel feature_level() const { return edge() == nullptr ? kOldestLevel : edge()->feature_level(); }
   /// Ends all watches and scripts with ShuttingDown, and refuses new ones.
   void retire();
   /// Joins the thread. Streams that are still open never finish.
@@ -80,7 +81,7 @@ class Gateway {
   struct Worker;
 
   /// Passes the caller on to `done` as require() does.
-  auth::Identified checked_by(Rule rule, auth::Identified done) const;
+  auth::Identified checked_by(const CallContext& context, Rule rule, auth::Identified done) const;
   StartStream watch_starter(client::WatchSpec spec);
 
   backup::Source* backups_ = nullptr;

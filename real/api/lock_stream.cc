@@ -55,7 +55,7 @@ auth::Denial LockStream::check_rights(const node::Ask& content) const {
 }
 
 void LockStream::release_and_fail(machine::LockRelease release, Error error) {
-  gateway_.access().audit().denial(error);
+  gateway_.access().audit().denial(error, context_.client_address);
   gateway_.submit_unchecked(
       {machine::Request{.key = {}, .operation = std::move(release)}, node::WhenNotLeader::Forward},
       [sink = sink_, error = std::move(error)](const Answered&) { sink->finish(wire::ApiError{error, {}}); });

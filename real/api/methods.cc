@@ -56,6 +56,7 @@ constexpr std::pair<std::string_view, std::string_view> kRoutes[] = {
     {"Elections.Observe", "GET /v1/elections/{name}:observe"},
     {"Cluster.Status", "GET /v1/cluster"},
     {"Cluster.Init", "POST /v1/cluster:init"},
+    {"Cluster.TakeOver", "POST /v1/cluster:take-over"},
     {"Cluster.ChangeMembers", "POST /v1/cluster:change-members"},
     {"Cluster.TransferLeadership", "POST /v1/cluster:transfer-leadership"},
     {"Cluster.SetPriority", "POST /v1/cluster:set-priority"},

@@ -33,6 +33,7 @@ class GatewayBackend final : public scripts::Backend {
   }
   std::uint64_t group_count() const override { return group_count_; }
   Instant deadline() const override { return deadline_; }
+  FeatureLevel feature_level() const override { return gateway_.feature_level(); }
 
  private:
   std::future<Answered> start(node::Ask ask) {

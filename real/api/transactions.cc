@@ -45,6 +45,7 @@ class GatewayPort final : public transactions::Port, public std::enable_shared_f
   void yield(std::function<void()> next) override { gateway_.run_after({}, std::move(next)); }
   bool is_past_deadline() override { return read_monotonic() >= context_.deadline; }
   WallTime wall() override { return read_wall(); }
+  FeatureLevel feature_level() const override { return gateway_.feature_level(); }
   std::uint64_t fresh_id() override { return RandomChoices::fresh(); }
   std::string fresh_key() override {
     thread_local RandomChoices choices;
@@ -57,8 +58,8 @@ class GatewayPort final : public transactions::Port, public std::enable_shared_f
 
   /// For what reaches the node later or not at all: buffered writes, and the names of a turn.
   bool is_allowed(node::Ask ask) {
-    const auth::Denial denial =
-        gateway_.access().authorize(gateway_.access().recall(*login_of(context_)), ask);
+    const auth::Denial denial = gateway_.access().authorize(gateway_.access().recall(*login_of(context_)),
+                                                            ask, context_.client_address);
     if (denial) fail(*denial);
     return !denial;
   }
@@ -79,17 +80,6 @@ class GatewayPort final : public transactions::Port, public std::enable_shared_f
     if (!ask || !is_allowed(ask->content)) return std::nullopt;
     return std::move(
         std::get<machine::Transaction>(std::get<machine::Request>(ask->content).operation).steps);
-  }
-
-  /// Passes on whether a new transaction gets its token in parts. A node of an earlier release could not
-  /// read them, and any node may get the next call.
-  void choose_token_form(std::function<void(bool)> next) {
-    if (gateway_.open_transactions().allows_parts) return next(true);
-    gateway_.status(context_, [self = shared_from_this(), next = std::move(next)](const auto& status) {
-      const bool is_in_parts = status && status->level >= kTokenPartsLevel;
-      if (is_in_parts) self->gateway_.open_transactions().allows_parts = true;
-      self->yield([next, is_in_parts] { next(is_in_parts); });
-    });
   }
 
   /// Calls `use` with the node's kept transactions and the caller's name.
@@ -227,10 +217,8 @@ void serve_execute(Gateway& gateway, const CallContext& context, MessagePtr mess
   if (request.begin()) {
     if (has_position || !request.transaction().empty())
       return port->fail({ErrorCode::InvalidArgument, "`begin` takes no token and no position"});
-    return port->choose_token_form([port, first = *std::move(steps)](bool is_in_parts) {
-      port->call({}, std::bind_front(execute_reply, port.get(), EarlierToken{is_in_parts}))
-          ->begin_with(first);
-    });
+    return port->call({}, std::bind_front(execute_reply, port.get(), EarlierToken{.is_in_parts = true}))
+        ->begin_with(*std::move(steps));
   }
   auto token = has_position ? take_kept(*port, request) : port->open(request.transaction());
   if (!token) return;

@@ -120,7 +120,7 @@ class AuthCall : public std::enable_shared_from_this<AuthCall> {
         context_.login, [self = shared_from_this()](const auth::Identity& identity) {
           if (auth::Denial denial = identity ? auth::require_admin(identity->get()) : identity.error()) {
             denial->detail += "; to rule out a lockout, enable access control as a user with the role admin";
-            self->gateway_.access().audit().denial(*denial);
+            self->gateway_.access().audit().denial(*denial, self->context_.client_address);
             return self->fail(*denial);
           }
           self->user_ = *identity;

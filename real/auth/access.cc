@@ -154,10 +154,10 @@ void Access::answer_waiting(const LoginPtr& login, const Identity& identity) {
   }
 }
 
-Denial Access::authorize(const Identity& identity, node::Ask& ask) {
+Denial Access::authorize(const Identity& identity, node::Ask& ask, std::string_view address) {
   Denial denial = identity ? decide(identity->get(), ask) : identity.error();
   if (denial) {
-    audit_.denial(*denial);
+    audit_.denial(*denial, address);
   } else if (auto* request = std::get_if<machine::Request>(&ask); request != nullptr && *identity) {
     scope_idempotency_key(**identity, *request);
   }

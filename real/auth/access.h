@@ -77,7 +77,7 @@ class Access {
   /// As identify() with the local policy, for a login whose password, if any, has been verified.
   Identity recall(Login& login) const;
   /// Decides, logs a denial, and scopes the idempotency key.
-  Denial authorize(const Identity& identity, node::Ask& ask);
+  Denial authorize(const Identity& identity, node::Ask& ask, std::string_view address);
 
   /// Runs `resume` when the policy is current or the wait has timed out. False if requests do not wait now.
   bool hold(std::function<void()> resume);

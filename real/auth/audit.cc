@@ -16,14 +16,15 @@ void Audit::action(const User* user, std::string_view what, const std::optional<
              failure ? name(failure->code) : "accepted");
 }
 
-void Audit::denial(const Error& error) {
+void Audit::denial(const Error& error, std::string_view address) {
   // A node that cannot confirm its policy is unavailable, and has denied nothing.
   if (error.code == ErrorCode::NotLeader) return;
+  ++(error.code == ErrorCode::PermissionDenied ? denied_requests_ : refused_logins_);
   const Instant now = read_monotonic();
   const std::lock_guard lock(mutex_);
   if (!log_) return;
   if (const auto suppressed = denials_.take(now))
-    log_->warn("access denied reason={} suppressed={}", error.detail, *suppressed);
+    log_->warn("access denied reason={} suppressed={} client={}", error.detail, *suppressed, address);
 }
 
 }  // namespace pawl::real::auth

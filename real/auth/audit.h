@@ -1,6 +1,8 @@
 #pragma once
-// Logs administrative actions and denials. Thread-safe.
+// Logs administrative actions, and logs and counts denials. Thread-safe.
 
+#include <atomic>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 
@@ -17,9 +19,13 @@ class Audit {
   void open(const Log& log);
   void action(const User* user, std::string_view what, const std::optional<Error>& failure = std::nullopt);
   /// Rate-limited. The next line counts the denials that were left out.
-  void denial(const Error& error);
+  void denial(const Error& error, std::string_view address);
+  std::uint64_t refused_logins() const { return refused_logins_; }
+  std::uint64_t denied_requests() const { return denied_requests_; }
 
  private:
+  std::atomic<std::uint64_t> refused_logins_ = 0;
+  std::atomic<std::uint64_t> denied_requests_ = 0;
   std::mutex mutex_;
   std::optional<Log> log_;
   LineBudget denials_{10};

@@ -48,6 +48,41 @@ LogIndex last_unapplied_enable(const raft::Raft& raft) {
   return last;
 }
 
+Records records_in(const store::Space& space) {
+  Records records;
+  space.for_each({}, [&](const store::VersionPtr& version) {
+    if (store::if_live(version.get()) != nullptr) records.emplace(version->key(), version->view());
+    return true;
+  });
+  return records;
+}
+
+void apply_edits(const machine::Request& request, Records& records) {
+  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+  if (transaction == nullptr) return;
+  for (const machine::Step& step : transaction->steps) {
+    const auto* set = store::request_as<store::SetKeyRequest>(step);
+    const auto* deletion = store::request_as<store::DeleteKeyRequest>(step);
+    if (set != nullptr && set->space == kPolicySpace) records[set->key] = set->value.view();
+    if (deletion != nullptr && deletion->space == kPolicySpace) records.erase(deletion->key);
+  }
+}
+
+/// The users as of the entry that enables access control. Nodes that wait for `pawl init --force` apply no
+/// entry, and would otherwise know no administrator. Revision 0 keeps this policy from being confirmed.
+Policy policy_as_of(const Host& host, LogIndex enable) {
+  if (enable == LogIndex{}) return {.is_enabled = true};
+  Records records = records_in(host.group(kFirstGroup).machine().keys().space(kPolicySpace));
+  for (LogIndex index = host.raft().status().commit.next(); index <= enable; index = index.next()) {
+    const raft::Entry* entry = host.raft().entry_at(index);
+    if (entry == nullptr || !entry->command) continue;
+    for (const machine::Request& request : entry->command->requests.others()) apply_edits(request, records);
+  }
+  Policy policy = derive_policy(std::move(records), 0);
+  policy.is_enabled = true;
+  return policy;
+}
+
 }  // namespace
 
 PolicyFeed::PolicyFeed(Host& host, Access& access, const identity::KnownCluster& known,
@@ -56,7 +91,7 @@ PolicyFeed::PolicyFeed(Host& host, Access& access, const identity::KnownCluster&
       access_(access),
       known_(known),
       log_(log),
-      policy_(std::make_shared<const Policy>(Policy{.is_enabled = true})),
+      policy_(std::make_shared<const Policy>(policy_as_of(host, last_unapplied_enable(host.raft())))),
       unapplied_enable_(last_unapplied_enable(host.raft())) {
   access_.audit().open(log);
   if (!data_directory.empty()) load_recovery_token(data_directory + "/recovery-token");
@@ -79,17 +114,12 @@ void PolicyFeed::load_recovery_token(const std::string& path) {
 }
 
 bool PolicyFeed::reload() {
-  // Until then the initial policy stays, which admits nobody.
+  // Until then the initial policy stays, which is never current.
   if (host_.group(kFirstGroup).applied() < unapplied_enable_ && !has_caught_up(host_)) return false;
   unapplied_enable_ = {};
   const store::Space& space = host_.group(kFirstGroup).machine().keys().space(kPolicySpace);
   if (space.head().revision == policy_->revision) return false;
-  Records records;
-  space.for_each({}, [&](const store::VersionPtr& version) {
-    if (store::if_live(version.get()) != nullptr) records.emplace(version->key(), version->view());
-    return true;
-  });
-  policy_ = std::make_shared<const Policy>(derive_policy(std::move(records), space.head().revision));
+  policy_ = std::make_shared<const Policy>(derive_policy(records_in(space), space.head().revision));
   if (!policy_->records.empty())
     log_.info("access policy loaded enabled={} users={} revision={}", policy_->is_enabled,
               policy_->users.size(), policy_->revision);

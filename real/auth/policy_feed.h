@@ -23,6 +23,10 @@ class PolicyFeed final : public TurnHook, private Asker {
   void after_step(Instant now) override;
   Instant wake_at() const override { return wake_at_; }
   bool is_drained() const override { return true; }
+  void add_status(NodeStatus& status) const override {
+    status.refused_logins = access_.audit().refused_logins();
+    status.denied_requests = access_.audit().denied_requests();
+  }
 
  private:
   /// The policy had at most this revision at that time.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/wire/entry.h"
+#include "core/wire/utf8.h"
 #include "real/base/clock.h"
 #include "real/base/give_way.h"
 
@@ -69,6 +70,11 @@ bool Transfer::send_header() {
   header.set_id(request_.id());
   header.set_cluster_id(status_.cluster.value);
   header.set_cluster_name(status_.lineage.cluster);
+  const identity::Ancestry& ancestry = status_.lineage.ancestry;
+  header.set_family(ancestry.family);
+  header.set_restored_at_us(ancestry.restored_at_us);
+  for (const std::string& address : ancestry.peer_addresses)
+    header.add_peer_addresses(wire::to_utf8(address));
   header.set_groups(status_.groups.size());
   header.set_feature_level(status_.lineage.directory_level);
   header.set_time(read_wall().ns / seconds(1).ns);

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
@@ -59,6 +60,9 @@ struct Arguments {
   bool create = false;
   bool in_memory = false;
   bool force = false;
+  bool forget = false;
+  bool expirable = false;
+  bool rewind = false;
   bool yes = false;
   /// What stands behind --.
   std::vector<std::string> program;
@@ -90,8 +94,13 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       sorted.cycle = word == "--cycle";
       continue;
     }
-    if (word == "--force" && usage.verb == Verb::Init) {
-      sorted.force = true;
+    bool* flag = nullptr;
+    if (word == "--force" && (usage.verb == Verb::Init || usage.verb == Verb::Takeover)) flag = &sorted.force;
+    if (word == "--forget" && usage.verb == Verb::Takeover) flag = &sorted.forget;
+    if (word == "--expirable" && usage.verb == Verb::Create) flag = &sorted.expirable;
+    if (word == "--rewind" && alters) flag = &sorted.rewind;
+    if (flag != nullptr) {
+      *flag = true;
       continue;
     }
     if (word == "--yes" && usage.verb == Verb::Delete) {
@@ -182,6 +191,7 @@ std::expected<void, std::string> read_alter(const Arguments& arguments, machine:
   if (auto read = read_number("--min", arguments.min, to.min); !read) return read;
   if (auto read = read_number("--max", arguments.max, to.max); !read) return read;
   to.cycle = arguments.cycle;
+  to.rewind = arguments.rewind;
   return {};
 }
 
@@ -212,6 +222,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Member:
     case Verb::Leader: return {1, 3};
     case Verb::Group: return {1, 4};
+    case Verb::Takeover:
     case Verb::Health: return {0, SIZE_MAX};
     case Verb::Transact:  // it reads its words itself
     case Verb::Resume:
@@ -242,6 +253,13 @@ std::optional<std::expected<MemberCommand, std::string>> read_admin_words(Verb v
     case Verb::Leader: return read_leader_words(arguments.plain, arguments.to);
     case Verb::Health: return read_health_words(arguments.plain, arguments.zone);
     case Verb::Init: return MemberCommand{.address = {}, .is_forced = arguments.force};
+    case Verb::Takeover:
+      for (const std::string& word : arguments.plain)
+        if (const auto address = parse_address(word); !address) return wrong(address.error());
+      return MemberCommand{.address = {},
+                           .is_forced = arguments.force,
+                           .old_addresses = arguments.plain,
+                           .forgets = arguments.forget};
     case Verb::Upgrade: return read_upgrade_words(arguments.plain);
     default: return std::nullopt;
   }
@@ -319,6 +337,7 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
   if (arguments->initial && !arguments->create) return wrong("--initial requires --create");
   command.creates = arguments->create;
   command.is_confirmed = arguments->yes;
+  command.is_expirable = arguments->expirable;
   if (auto read = read_number("--initial", arguments->initial, command.initial); !read)
     return std::unexpected(read.error());
   if (usage->verb == Verb::Lock || usage->verb == Verb::ExtendLock || usage->verb == Verb::Unlock) {
@@ -380,7 +399,9 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
 
 machine::Operation operation_of(const Command& command) {
   switch (command.verb) {
-    case Verb::Create: return machine::SequenceCreate{.name = command.name, .parameters = command.parameters};
+    case Verb::Create:
+      return machine::SequenceCreate{
+          .name = command.name, .parameters = command.parameters, .is_expirable = command.is_expirable};
     case Verb::Next:
     case Verb::Reserve: {
       const machine::SequenceReserve reserve{
@@ -388,7 +409,10 @@ machine::Operation operation_of(const Command& command) {
           command.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse};
       if (!command.initial) return reserve;
       return machine::Transaction{
-          {}, {machine::SequenceCreate{command.name, {.initial = *command.initial}}, reserve}};
+          {},
+          {machine::SequenceCreate{
+               .name = command.name, .parameters = {.initial = *command.initial}, .is_expirable = true},
+           reserve}};
     }
     case Verb::Timestamp:
       return machine::SequenceReserve{command.name, 1, machine::OnMissing::CreateFollowingClock};

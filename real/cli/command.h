@@ -45,6 +45,7 @@ enum class Verb : std::uint8_t {
   Top,
   Upgrade,
   Init,
+  Takeover,
   Inspect,
   Backup,
   VerifyBackup,
@@ -115,6 +116,8 @@ struct Command {
   std::vector<std::string> notes{};
   /// Delete: --yes.
   bool is_confirmed = false;
+  /// `create-sequence --expirable`.
+  bool is_expirable = false;
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.

@@ -2,15 +2,30 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "real/base/store_limits.h"
 #include "real/cli/confirmation.h"
+#include "real/cli/discovery.h"
 #include "real/cli/output.h"
 #include "real/cli/store_command.h"
 #include "real/cli/store_render.h"
 
 namespace pawl::real::cli {
+namespace {
+
+/// A deletion is then the way to make room, and must not need an option that a script lacks.
+bool has_full_quota(const Flags& flags) {
+  const auto is_full = [](const v1::Fill& it) { return refuses_keys(it.name(), it.used(), it.max()); };
+  return std::ranges::any_of(
+      Discovery(flags.endpoints)
+          .collect(Discovery::Goal::AllMembers, std::min(flags.timeout, seconds(2)), {}),
+      [&](const NodeAnswer& node) { return std::ranges::any_of(node.status.fills(), is_full); });
+}
+
+}  // namespace
 
 std::expected<int, Error> run_delete_range(api::Session& session, const Flags& flags,
                                            const Command& command) {
@@ -22,15 +37,26 @@ std::expected<int, Error> run_delete_range(api::Session& session, const Flags& f
                               store_operation_of(std::move(step)), command.guard};
     return api::call_and_wait(session, {.content = std::move(deletion), .deadline = flags.timeout});
   };
-  // Asking takes two requests, which one idempotency key cannot cover.
-  const bool asks = !command.store->is_confirmed && !command.key && !request.within_history() &&
-                    !request.ephemeral() && can_ask_user();
-  machine::Outcome outcome = send(asks || request.within_history());
-  if (asks && !outcome && outcome.error().code == ErrorCode::Conflict) {
-    write_error(
-        fmt::format("pawl: {}; take a backup first if you may need the keys\n", outcome.error().detail));
-    if (!user_agrees("Delete anyway?"))
-      return std::unexpected(Error{ErrorCode::Conflict, "nothing was deleted"});
+  const bool is_guarded = !command.store->is_confirmed && !request.within_history() && !request.ephemeral();
+  // One idempotency key covers only one request, so a command with a key must look at the quotas first.
+  const bool within_history =
+      request.within_history() || (is_guarded && !(command.key && has_full_quota(flags)));
+  machine::Outcome outcome = send(within_history);
+  const auto has_failed_with = [&](ErrorCode code) { return !outcome && outcome.error().code == code; };
+  // The first attempt with this key may have found the quotas in the other state.
+  if (is_guarded && command.key && has_failed_with(ErrorCode::KeyReused)) outcome = send(!within_history);
+  if (is_guarded && has_failed_with(ErrorCode::Conflict)) {
+    const std::string refusal = outcome.error().detail + "; take a backup first if you may need the keys";
+    if (command.key)
+      return std::unexpected(
+          Error{ErrorCode::Conflict, refusal + ", and pass --yes with a new idempotency key"});
+    if (can_ask_user()) {
+      write_error(fmt::format("pawl: {}\n", refusal));
+      if (!user_agrees("Delete anyway?"))
+        return std::unexpected(Error{ErrorCode::Conflict, "nothing was deleted"});
+    } else if (!has_full_quota(flags)) {
+      return std::unexpected(Error{ErrorCode::Conflict, refusal + ", and pass --yes"});
+    }
     outcome = send(false);
   }
   if (!outcome) return std::unexpected(outcome.error());

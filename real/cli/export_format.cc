@@ -57,6 +57,7 @@ LineObject object_of(const ExportedSequence& sequence) {
   if (parameters.max) put_integer(object, "max", *parameters.max);
   if (parameters.cycle) object["cycle"] = true;
   if (parameters.follows_clock) object["clock"] = true;
+  if (parameters.is_permanent) object["permanent"] = true;
   if (sequence.ttl_ms != 0) object["ttl_ms"] = sequence.ttl_ms;
   return object;
 }
@@ -151,7 +152,8 @@ ExportedSequence read_exported_sequence(std::string name, LineFields& fields) {
                                            .min = fields.integer("min"),
                                            .max = fields.integer("max"),
                                            .cycle = fields.boolean("cycle"),
-                                           .follows_clock = fields.boolean("clock")},
+                                           .follows_clock = fields.boolean("clock"),
+                                           .is_permanent = fields.boolean("permanent")},
                             .current = current.value_or(0),
                             .ttl_ms = fields.ttl_ms()};
   const machine::SequenceCreate create{sequence.name, sequence.parameters};
@@ -159,6 +161,8 @@ ExportedSequence read_exported_sequence(std::string name, LineFields& fields) {
     fields.fail(valid.error().detail);
   else if (!machine::can_stand_at(sequence.parameters, sequence.current))
     fields.fail("the current value is outside the sequence's bounds");
+  else if (sequence.parameters.is_permanent && sequence.ttl_ms != 0)
+    fields.fail("a permanent sequence has no time to live");
   return sequence;
 }
 

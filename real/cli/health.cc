@@ -19,6 +19,7 @@
 #include "real/base/failure.h"
 #include "real/base/store_limits.h"
 #include "real/cli/member_checks.h"
+#include "real/cli/takeover_command.h"
 #include "real/cli/zone_health.h"
 
 namespace pawl::real::cli {
@@ -138,6 +139,16 @@ std::vector<std::string> health_warnings(const Survey& survey) {
         "run `pawl upgrade finalize`",
         oldest_hold_ms / 1000));
   std::ranges::move(zone_warnings(survey), std::back_inserter(warnings));
+  for (const auto& [id, node] : survey.nodes) {
+    if (!node.status.awaits_takeover() || !node.status.waiting().empty()) continue;
+    warnings.push_back(takeover_warning(node.status));
+    break;
+  }
+  for (const auto& [id, node] : survey.nodes) {
+    if (!node.status.awaits_init()) continue;
+    warnings.push_back(fmt::format("node {} waits for an operator: {}", id, node.status.waiting()));
+    break;
+  }
   add_clock_warnings(survey, warnings);
   add_expired_keys_warning(survey, warnings);
   return warnings;

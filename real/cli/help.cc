@@ -68,6 +68,7 @@ constexpr std::string_view kExamples[] = {
     "list-locks jobs/",
     "status",
     "init",
+    "takeover",
     "health 2",
     "top 5",
     "member add 4",

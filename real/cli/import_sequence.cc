@@ -50,7 +50,9 @@ SequencePlan recreate(const ExportedSequence& exported, absl::int128 target, Wal
   SequencePlan steps =
       parameters.follows_clock ? advance_timestamps_to(created, target, now) : advance_to(created, target);
   if (!steps) return steps;
-  steps->insert(steps->begin(), machine::SequenceCreate{created.name, parameters});
+  steps->insert(steps->begin(), machine::SequenceCreate{.name = created.name,
+                                                        .parameters = parameters.as_requested(),
+                                                        .is_expirable = !parameters.is_permanent});
   if (exported.ttl_ms != 0)
     steps->emplace_back(store::operation(
         {store::ExtendKeyRequest{.key = created.name, .ttl_ms = exported.ttl_ms, .include_sequence = true}}));

@@ -7,6 +7,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <vector>
 
 namespace pawl::real::cli {
 
@@ -37,8 +38,11 @@ struct MemberCommand {
   /// `health`: the nodes that are to be stopped.
   std::set<std::uint64_t> to_stop{};
   std::string zone_to_stop{};
-  /// `init --force`.
+  /// `init --force` and `takeover --force`.
   bool is_forced = false;
+  /// `takeover`: its addresses, and --forget.
+  std::vector<std::string> old_addresses{};
+  bool forgets = false;
 };
 
 /// Reads the words behind `member`. The error says what to write instead.

@@ -55,6 +55,7 @@ Json sequence_json(const machine::Sequence& sequence) {
   json["max"] = parameters.max ? Json(*parameters.max) : Json(nullptr);
   json["cycle"] = parameters.cycle;
   json["clock"] = parameters.follows_clock;
+  if (parameters.is_permanent) json["permanent"] = true;
   json["revision"] = sequence.revision;
   json["incarnation"] = sequence.incarnation;
   return json;

@@ -39,6 +39,7 @@
 #include "real/cli/signal_handlers.h"
 #include "real/cli/status.h"
 #include "real/cli/store_runner.h"
+#include "real/cli/takeover_command.h"
 #include "real/cli/top_command.h"
 #include "real/cli/under_lock.h"
 #include "real/cli/watch.h"
@@ -130,6 +131,7 @@ int Runner::dispatch(const Command& command) {
     case Verb::Rollback: return run_transaction_command(command);
     case Verb::Status: return run_status();
     case Verb::Init: return write_answer(run_init(flags_, command.member.is_forced), flags_.format);
+    case Verb::Takeover: return write_answer(run_takeover(flags_, command.member), flags_.format);
     case Verb::Health: return run_survey(command);
     case Verb::Upgrade:
       return command.member.action == MemberAction::List ? run_survey(command) : run_members(command);

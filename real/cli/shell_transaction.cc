@@ -61,6 +61,8 @@ std::expected<std::uint64_t, Error> ShellTransaction::begin() {
   if (space == nullptr)
     return abort_with({ErrorCode::NotLeader, "the node sent a response of the wrong type"});
   work_ = transactions::Optimistic(space->timestamp);
+  // The cluster applies the rules of a higher level at the commit.
+  work_.set_level(kOldestLevel);
   return space->timestamp;
 }
 

@@ -184,7 +184,7 @@ std::string store_help(const StoreSyntax& syntax) {
   if (syntax.step == nullptr) describe("--times N", "Exit after this many events.");
   if (&request == v1::ReadStreamRequest::descriptor()) describe("--follow", "Keep waiting for new records.");
   if (&request == v1::DeleteRangeRequest::descriptor())
-    describe("--yes", "On a terminal, do not ask before a deletion that exceeds the history.");
+    describe("--yes", "Delete even if the keys exceed the history, so that it cannot be undone.");
   if (&request == v1::AppendStreamRequest::descriptor())
     describe("--raw", "Split standard input at line feeds only, and keep every other byte.");
   if (syntax.rules.writes()) {

@@ -30,6 +30,8 @@ const v1::StatusReply* best_informed(const std::vector<NodeAnswer>& answers) {
 
 std::string problem_of(const v1::StatusReply& status, const v1::StatusReply& cluster) {
   if (status.waiting().starts_with("this node was restored")) return "yields to its source cluster";
+  if (status.waiting().starts_with("this cluster was replaced")) return "replaced";
+  if (status.awaits_init() && !status.cluster_name().empty()) return "unconfirmed copy";
   if (!status.waiting().empty() || status.groups_size() != cluster.groups_size()) return "joining";
   if (status.retiring()) return "shutting down";
   if (status.disk_stalled()) return "disk stalled";

@@ -9,14 +9,14 @@
 namespace pawl::real::cli {
 namespace {
 
-constexpr std::array<Usage, 43> kUsages{{
+constexpr std::array<Usage, 44> kUsages{{
     {Verb::ListSpaces, "list-spaces", "[PREFIX]",
      "list the named spaces in which you have any right, or those that start with PREFIX"},
     {Verb::Create, "create-sequence",
-     "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
-     "[--idempotency-key TEXT]",
+     "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--expirable] "
+     "[--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "create a sequence whose first value is INITIAL (0) + INCREMENT (1); --clock, without other parameters, "
-     "creates a timestamp sequence"},
+     "creates a timestamp sequence. It refuses a time to live, unless --expirable is given"},
     {Verb::Next, "next-sequence",
      "NAME [IDEMPOTENCY-KEY] [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate the next value; --create atomically creates a missing sequence, with first value N (0) + 1; "
@@ -54,9 +54,10 @@ constexpr std::array<Usage, 43> kUsages{{
      "NAME [IDEMPOTENCY-KEY] [--yes] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "delete a sequence; on a terminal, asks first if it has issued numbers, unless --yes is given"},
     {Verb::Alter, "alter-sequence",
-     "NAME [--restart N] [--increment N] [--min N] [--max N] [--cycle] [--no-cycle] [--guard LOCK:TOKEN] "
-     "[--idempotency-key TEXT]",
-     "change a sequence's parameters; --restart N makes N the next value"},
+     "NAME [--restart N] [--increment N] [--min N] [--max N] [--cycle] [--no-cycle] [--rewind] "
+     "[--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+     "change a sequence's parameters; --restart N makes N the next value. A change after which values could "
+     "repeat needs --rewind"},
     {Verb::List, "list-sequences", "[PREFIX]", "list all sequences, or those that start with PREFIX"},
     {Verb::Lock, "lock",
      "NAME [LEASE] [--wait DURATION] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] "
@@ -87,9 +88,16 @@ constexpr std::array<Usage, 43> kUsages{{
      "manage roles; RIGHTS is a list from read,write,allocate,lock,admin,backup"},
     {Verb::Access, "auth", "status|enable|disable", "show or switch access control"},
     {Verb::Init, "init", "[--force]",
-     "create a cluster, once, from nodes with empty data directories; with TLS, the user of the client "
-     "certificate becomes its administrator. --force goes on although a node has heard another cluster, and "
-     "lets a restored node that has yielded serve again"},
+     "create a cluster, once, from nodes with empty data directories; with TLS, it needs the client "
+     "certificate of the nodes' --init-user, who becomes its administrator. --force goes on although a node "
+     "has heard "
+     "another cluster, lets a node that has yielded serve again, and confirms that copies of data "
+     "directories "
+     "lack no write"},
+    {Verb::Takeover, "takeover", "[HOST:PORT...] [--force] [--forget]",
+     "on a restored cluster: declare the old cluster replaced, so that its nodes stop serving whenever they "
+     "return. The backup has their peer addresses; give any others. --force goes on although the old cluster "
+     "serves, and --forget says that its nodes are gone for good"},
     {Verb::Health, "health", "[ID ...] [--zone NAME]",
      "show whether every group serves and which nodes can be stopped; exits with 0 if the cluster is healthy "
      "or, with IDs or a zone, if those nodes can be stopped together"},

@@ -137,6 +137,12 @@ groups:
         annotations:
           summary: Over 5% of requests fail from overload, timeouts or lost leaders.
 
+      - alert: PawlAccessDenied
+        expr: increase(pawl_answers_total{outcome=~"unauthenticated|permission-denied"}[15m]) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: Requests fail as {{ $labels.outcome }}; the log lines `access denied` name their addresses.
+
       - alert: PawlSlowDisk
         expr: histogram_quantile(0.99, rate(pawl_log_write_seconds_bucket[5m])) > 0.1
         for: 10m

@@ -344,6 +344,19 @@ tests:
           - exp_labels: {job: bad, severity: warning, zone: east}
             exp_annotations: {summary: "The cluster would not survive losing zone east; `pawl health` gives the remedy."}
 
+  - interval: 1m
+    input_series:
+      - {series: 'pawl_answers_total{instance="good",outcome="permission-denied"}', values: '0 1+0x19'}
+      - {series: 'pawl_answers_total{instance="bad",outcome="unauthenticated"}', values: '0+2x20'}
+    alert_rule_test:
+      - {alertname: PawlAccessDenied, eval_time: 0m}
+      - alertname: PawlAccessDenied
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: warning, outcome: unauthenticated}
+            exp_annotations:
+              summary: "Requests fail as unauthenticated; the log lines `access denied` name their addresses."
+
   # The nodes of `bad` are down for two hours, and come back at another address as another cluster.
   - interval: 1h
     input_series:

@@ -135,10 +135,11 @@ Failure needs_migration(const std::string& path, FeatureLevel level) {
   return {
       kExitData,
       fmt::format("{0} has format {1} (feature level {2}), but this pawld starts only on format {3} or "
-                  "later; either run pawld 0.4.0 on all nodes and then `pawl upgrade finalize`, which needs "
+                  "later; either run {4} on all nodes and then `pawl upgrade finalize`, which needs "
                   "no downtime, or stop all nodes and run `pawld migrate {0}` on each; both keep all data; "
                   "nothing was changed",
-                  path, format_of_level(level), level, format_of_level(kOldestLevel))};
+                  path, format_of_level(level), level, format_of_level(kOldestLevel),
+                  level + 1 == kOldestLevel ? "pawld 0.5.0" : "pawld 0.4.0, and later 0.5.0,")};
 }
 
 /// Whether the folder holds nothing but what an interrupted first start leaves behind.

@@ -6,7 +6,7 @@
 //   DIR/members    text: the members of its cluster (members_file.h)
 //   DIR/marks      text: where its files lie (folder_marks.h)
 //   DIR/source     text: the cluster from which this one was restored (real/peers/kept_cluster.h)
-//   DIR/earlier-cluster, DIR/yielded-to, DIR/first-admin
+//   DIR/earlier-cluster, DIR/yielded-to, DIR/replaced-by, DIR/first-admin, DIR/succession
 //                  text: as in core/identity/known_cluster.h
 //   DIR/backed-up  text: when the last backup was stored (real/backup/last_backup.h)
 //   DIR/log/       the log (core/journal)

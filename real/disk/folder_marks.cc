@@ -153,6 +153,19 @@ bool has_older_journal(const Folder& folder, const RecordedMarks& recorded) {
   return end.batch != journal::BatchNumber{} && is_journal_rolled_back(folder.log_path(), end);
 }
 
+/// With the mount option lazytime, only fsync() stores a file's times. After a power cut they would otherwise
+/// be older than those in the marks, like those of a copy. A failure risks only that false alarm.
+void sync_times(const Folder& folder) {
+  std::vector<std::string> names = journal_files(folder);
+  names.emplace_back(kConstantFile);
+  for (const std::string& name : names) {
+    const int file = ::open(folder.path_of(name).c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0) continue;
+    ::fsync(file);
+    ::close(file);
+  }
+}
+
 }  // namespace
 
 Provenance provenance_of(const Folder& folder) {
@@ -178,6 +191,8 @@ std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state) {
   if (folder.is_in_memory()) return {};
   std::string text = fmt::format("state {}\n", state == MarkedAs::Running ? "running" : "stopped");
   if (state == MarkedAs::Fresh) text += "fresh yes\n";
+  // Only the marks of a stopped node depend on modification times.
+  if (state != MarkedAs::Running) sync_times(folder);
   for (const char* name : {kDirectory, kLock})
     if (const FileStamp file = stamp_of(folder, name); !file.mark.empty())
       text += fmt::format("{} {}\n", name, file.mark);

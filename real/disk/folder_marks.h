@@ -22,6 +22,8 @@ enum class Provenance : std::uint8_t {
   Overwritten,  ///< a copy was restored into the directory that the node used
 };
 
+constexpr bool is_known_copy(Provenance provenance) { return provenance >= Provenance::Copied; }
+
 /// Call it before the store is opened for writing.
 Provenance provenance_of(const Folder& folder);
 inline bool has_moved(const Folder& folder) { return provenance_of(folder) != Provenance::Original; }

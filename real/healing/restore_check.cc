@@ -5,8 +5,6 @@
 namespace pawl::real {
 namespace {
 
-bool is_known_copy(Provenance provenance) { return provenance >= Provenance::Copied; }
-
 std::unexpected<Failure> refuse_restore(const Folder& folder, Provenance provenance) {
   return std::unexpected(Failure{
       kExitData,

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/identity/succession.h"
 #include "core/machine/operation.h"
 #include "core/node/effects.h"
 #include "core/node/group/group.h"
@@ -110,9 +111,12 @@ struct Lineage {
   std::uint64_t life = 0;
   /// What it waits for before it is a member, for people; empty: it is one.
   std::string waiting;
-  /// As Acquaintances::awaits_init.
+  /// As Acquaintances::awaits_init, or node::Node::awaits_operator.
   bool awaits_init = false;
   FeatureLevel directory_level = kOldestLevel;
+  identity::Succession succession{};
+  /// What a backup passes on.
+  identity::Ancestry ancestry{};
 };
 
 struct NodeStatus {
@@ -154,6 +158,9 @@ struct NodeStatus {
   std::string zone{};
   std::vector<node::ZoneReport> zones{};
   bool is_insecure = false;
+  /// The requests that access control has refused since the node started.
+  std::uint64_t refused_logins = 0;
+  std::uint64_t denied_requests = 0;
 };
 
 inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {
@@ -186,6 +193,11 @@ class Edge {
                       CallerPtr caller, std::function<void(Answered)> done) = 0;
 
   virtual Activity& activity() = 0;
+
+  /// As identity::Acquaintances::mark.
+  virtual std::string mark() const { return {}; }
+  /// The highest level in the log of group 0, which has it first.
+  virtual FeatureLevel feature_level() const { return kSupportedLevel; }
 
   /// Calls `done` with how the node stands between two of its steps; exactly once.
   virtual void status(std::function<void(NodeStatus)> done) = 0;

@@ -4,6 +4,7 @@
 
 #include "core/base/member_id.h"
 #include "core/base/overloaded.h"
+#include "real/host/orders.h"
 
 namespace pawl::real {
 namespace {
@@ -159,6 +160,10 @@ std::optional<EventLine> render(const node::Event& event, NodeId self, LogLevel 
           },
           [](const node::DiskNews& it) { return line_of(it); },
           [](const node::FolderInQuestion& it) {
+            if (!it.copies.empty())
+              return EventLine{LogLevel::Error,
+                               log_message("voting suspended until an operator decides copies={} reason={}",
+                                           nodes_text(it.copies), kCopiesAwaitOperator)};
             if (it.awaited.empty())
               return EventLine{
                   LogLevel::Info,
@@ -173,7 +178,7 @@ std::optional<EventLine> render(const node::Event& event, NodeId self, LogLevel 
           [](const node::HoldNotice& it) { return line_of(it); },
           // DeletionLog reports it at the usual level.
           [](const node::SequenceDeleted&) {
-            return EventLine{LogLevel::Debug, log_message("applied the deletion of a sequence")};
+            return EventLine{LogLevel::Debug, log_message("applied the deletion or rewind of a sequence")};
           },
           [](const node::StateDiffers& it) {
             return EventLine{LogLevel::Error, log_message("state hash mismatch with a peer peer={} index={}",

@@ -98,6 +98,7 @@ bool Host::turn() {
   if (!is_one_log) cache_.clear();
   sender_.send_due(*mail_, now.monotonic);
   storage_.start_due_reads(now.monotonic);
+  deletions_.write_overdue(now.monotonic);
   follow_members();
   if (auto target = retire_until_ ? std::nullopt : mail_->continue_finalization())
     inputs_.emplace_back(node::ChangeMembers{*std::move(target)});
@@ -127,7 +128,8 @@ void Host::expect_level() {
 
 void Host::gather() {
   Instant until = retire_until_ ? std::min(wake_at_, *retire_until_) : wake_at_;
-  until = std::min({until, sender_.wake_at(woke_at_), storage_.wake_at(), level_gate_.wake_at()});
+  until = std::min(
+      {until, sender_.wake_at(woke_at_), storage_.wake_at(), level_gate_.wake_at(), deletions_.wake_at()});
   for (const TurnHook* hook : hooks_) until = std::min(until, hook->wake_at());
   // Asks of the last turn's end were not looked at yet: they wait only if the pacing says so.
   const bool has_asks = !level_gate_.is_closed() &&
@@ -194,7 +196,12 @@ Ordered Host::obey(const Order& order) {
                              reachable_nodes(raft(), settings_.self, *mail_));
   if (!decision.refusal && std::holds_alternative<FinalizeUpgrade>(order))
     decision.refusal = mail_->begin_finalization();
-  if (const auto* init = std::get_if<Initialize>(&order)) decision.refusal = mail_->initialize(*init);
+  if (const auto* init = std::get_if<Initialize>(&order); init != nullptr && !node_.awaits_operator())
+    decision.refusal = mail_->initialize(*init);
+  if (decision.input && std::holds_alternative<node::ConfirmCopy>(*decision.input))
+    log_.warn("an operator has confirmed that the copy of the data directory lacks no write");
+  if (const auto* takeover = std::get_if<TakeoverOrder>(&order))
+    decision.refusal = mail_->take_over(*takeover);
   if (decision.input) inputs_.push_back(*std::move(decision.input));
   ordered.refusal = std::move(decision.refusal);
   return ordered;
@@ -224,6 +231,7 @@ void Host::step(Now now) {
   busy_signal_.begin_step(now.monotonic);
   node::NodeEffects effects = node_.step(now, std::move(stepping_inputs_), choices_);
   busy_signal_.end_step();
+  feature_level_.store(std::max(feature_level_.load(), raft().members().level), std::memory_order_relaxed);
   const Instant stepped = read_monotonic();
   meter_.stepped(stepped - now.monotonic, effects);
   meter_.set_commits(node_.commit_counts());
@@ -319,6 +327,7 @@ bool Host::is_retired(Instant now) const {
 void Host::leave() {
   storage_.drain();
   requests_.fail_all();
+  deletions_.write_overdue(kNever);
   last_status_ = status();
   InboxContent late = inbox_.close();
   for (const Submission& submission : late.submissions) submission.done(has_stopped());
@@ -332,6 +341,16 @@ void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader, Instan
   Submission submission{std::move(content), when_not_leader,   std::move(done),
                         deadline,           std::move(caller), read_monotonic()};
   if (!inbox_.add(submission)) submission.done(has_stopped());
+}
+
+void Host::set_mark(std::string mark) {
+  const std::lock_guard lock(mark_mutex_);
+  mark_ = std::move(mark);
+}
+
+std::string Host::mark() const {
+  const std::lock_guard lock(mark_mutex_);
+  return mark_;
 }
 
 void Host::status(std::function<void(NodeStatus)> done) {

@@ -3,10 +3,12 @@
 // frames, requests of every edge, the disk's progress, the timer) enters the node as one step; then its
 // effects are performed. Everything here belongs to the loop's thread unless it says otherwise.
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -130,7 +132,11 @@ class Host final : public Edge {
     return client_addresses_of(member, settings_, *mail_);
   }
 
+  void set_mark(std::string mark);
+
   // Edge; any thread.
+  std::string mark() const override;
+  FeatureLevel feature_level() const override { return feature_level_; }
   void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline, CallerPtr caller,
               std::function<void(Answered)> done) override;
   Activity& activity() override { return activity_; }
@@ -194,6 +200,9 @@ class Host final : public Edge {
   /// The write with which the folder is current; 0: none yet.
   PersistSeq current_with_;
   LevelGate level_gate_;
+  std::atomic<FeatureLevel> feature_level_ = node_.highest_level();
+  mutable std::mutex mark_mutex_;
+  std::string mark_;
   Readiness readiness_;
   RetentionWatch retention_;
   ClockWatch clock_watch_;

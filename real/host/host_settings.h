@@ -24,6 +24,8 @@ struct HostSettings {
   /// Its state after this entry was not that of the others. Returns why the node ends.
   std::function<Failure(LogIndex)> outvoted;
   /// The node runs with --insecure.
+  /// With TLS, only this user may create a cluster.
+  std::string init_user{};
   bool is_insecure = false;
   /// Whether as leader it takes in by itself a member that has lost its folder.
   bool readmits = true;

@@ -33,7 +33,7 @@ class Mail {
   /// Folders that the cluster does not know, of nodes that are connected now (node::GuestHeard).
   virtual const std::vector<NodeId>& newcomers() const = 0;
   virtual Lineage lineage() const = 0;
-  /// Why this restored node must refuse all requests (Acquaintances::yields); empty if it may serve.
+  /// Why this node must refuse all requests (Acquaintances::yields); empty if it may serve.
   virtual const std::string& yield_reason() const = 0;
   /// As Acquaintances::delays_serving.
   virtual bool delays_serving() const = 0;
@@ -41,6 +41,7 @@ class Mail {
   virtual std::vector<RejectedPeer> rejected_peers() const = 0;
   /// Returns why the node does not take the order.
   virtual std::optional<Error> initialize(const Initialize& order) = 0;
+  virtual std::optional<Error> take_over(const TakeoverOrder& order) = 0;
   /// See core/identity/finalization.cc. Returns why finalization cannot begin.
   virtual std::optional<Error> begin_finalization() = 0;
   virtual std::optional<raft::Configuration> continue_finalization() = 0;

@@ -137,6 +137,10 @@ NodeStatus node_status(const node::Node& node, const node::Options& options, con
   status.is_insecure = settings.is_insecure;
   add_zones(node.placement(), status);
   status.lineage = mail.lineage();
+  if (node.awaits_operator()) {
+    status.lineage.waiting = kCopiesAwaitOperator;
+    status.lineage.awaits_init = true;
+  }
   status.suspensions = suspensions_in(node);
   status.peers_refused = mail.refused_count();
   status.rejected_peers = mail.rejected_peers();

@@ -149,6 +149,11 @@ std::optional<Error> check_new_address(const node::MemberOrder& order, const nod
   return std::nullopt;
 }
 
+Decision confirm_copy(const Initialize& order) {
+  if (!order.is_forced) return refuse(ErrorCode::InvalidArgument, kCopiesAwaitOperator);
+  return {.input = node::ConfirmCopy{}, .refusal = {}};
+}
+
 template <class PlaceOrder>
 Decision place(const PlaceOrder& order, const node::Node& node) {
   const raft::Raft& raft = node.group(kFirstGroup).raft();
@@ -170,7 +175,8 @@ Decision place(const PlaceOrder& order, const node::Node& node) {
 Decision decide(const Order& order, const node::Node& node, const AddressBook& addresses,
                 const std::vector<Guest>& guests, const std::vector<NodeId>& reachable) {
   const raft::Raft& raft = node.group(kFirstGroup).raft();
-  if (!raft.is_leader() && !std::holds_alternative<Initialize>(order))
+  if (!raft.is_leader() && !std::holds_alternative<Initialize>(order) &&
+      !std::holds_alternative<TakeoverOrder>(order))
     return refuse(ErrorCode::NotLeader,
                   "this node is not the leader; only the leader can change the membership");
   return std::visit(
@@ -180,7 +186,8 @@ Decision decide(const Order& order, const node::Node& node, const AddressBook& a
                    return change(it, raft, addresses, guests);
                  },
                  [](const FinalizeUpgrade&) { return Decision{}; },
-                 [](const Initialize&) { return Decision{}; },
+                 [&](const Initialize& it) { return node.awaits_operator() ? confirm_copy(it) : Decision{}; },
+                 [](const TakeoverOrder&) { return Decision{}; },
                  [&](const node::HandOver& it) { return hand_over(it, raft, node.placement()); },
                  [&](const auto& it) { return place(it, node); }},
       order);

@@ -26,6 +26,7 @@ enum class Standing : std::uint8_t {
 };
 
 using identity::Guest;
+using identity::TakeoverOrder;
 
 /// See core/identity/finalization.cc.
 struct FinalizeUpgrade {};
@@ -39,7 +40,12 @@ struct Initialize {
 
 /// HandOver names a node here, not a member.
 using Order = std::variant<node::MemberOrder, node::HandOver, node::SetPriority, node::MoveGroup,
-                           node::SetReplicas, FinalizeUpgrade, Initialize>;
+                           node::SetReplicas, FinalizeUpgrade, Initialize, TakeoverOrder>;
+
+inline constexpr const char* kCopiesAwaitOperator =
+    "a majority of the voters run on copies of their data directories, so sequence values and fencing tokens "
+    "could repeat. If the directories were only moved, and no node has run on an original since, run `pawl "
+    "init --force`. If they may lack writes, stop the nodes and run `pawld recover --stale` on them";
 
 struct Decision {
   /// For the node's next step. There may be one although the order is refused: then the way is made free for

@@ -38,7 +38,8 @@ void RequestTracer::admit(std::size_t slot, Instant now) {
 void RequestTracer::end(std::size_t slot, const machine::Outcome& outcome, Instant now) {
   if (!has_trace(slot)) return;
   Trace& trace = traces_[slot];
-  if (!trace.deletions.empty()) deletions_.write(trace.deletions, *trace.label.caller, outcome, now);
+  if (!trace.deletions.empty())
+    deletions_.write(trace.deletions, *trace.label.caller, outcome, trace.arrived_at, now);
   if (!trace.waits && activity_.is_slow(now - trace.arrived_at)) {
     trace.label.is_large = trace.label.is_large || (outcome && has_deleted_many(*outcome));
     activity_.add_slow_request({.answered_at = read_wall(),

@@ -11,6 +11,7 @@
 #include "real/disk/store.h"
 #include "real/healing/outvoted.h"
 #include "real/offline/salvage.h"
+#include "real/peers/kept_cluster.h"
 
 namespace pawl::real {
 namespace {
@@ -56,6 +57,9 @@ std::expected<FolderView, Failure> look_into(const std::string& path, OnDamage o
   const bool is_founder = founders.empty() || std::ranges::find(founders, known->self) != founders.end();
   const auto [node, number] = known->self;
   known->level = folder->level();
+  auto succession = KeptCluster::read_succession(*folder);
+  if (!succession) return std::unexpected(succession.error());
+  known->succession = *std::move(succession);
   FolderView view{.identity = folder->identity(),
                   .known = *std::move(known),
                   .member = is_founder ? node : later_member(node, number),

@@ -25,7 +25,8 @@ identity::KnownCluster with_initial_members(identity::KnownCluster known, const 
   for (const auto& [node, address] : members)
     if (node != known.self.node) known.record.members.push_back({node, RandomChoices::fresh() | 1U});
   std::ranges::sort(known.record.members);
-  known.addresses = known.given = members;
+  known.addresses = members;
+  known.given.clear();
   return known;
 }
 
@@ -40,7 +41,7 @@ std::expected<void, Failure> clear_unfinished(const std::string& into) {
   // The other process may have finished just now.
   const bool may_clear = done && is_unfinished(into);
   for (const std::string name :
-       {"log", "rows", "marks", "members", "source", "reserve", kLastKnownFile, "identity"}) {
+       {"log", "rows", "marks", "members", "source", "succession", "reserve", kLastKnownFile, "identity"}) {
     for (const char* suffix : {"", ".next"}) {
       std::error_code error;
       if (may_clear && done) std::filesystem::remove_all(fmt::format("{}/{}{}", into, name, suffix), error);
@@ -82,6 +83,7 @@ std::expected<Folder, Failure> open_unfinished(const std::string& into, Identity
 
 std::expected<void, Failure> fill_directory(Recovered& recovered, const std::string& into, Identity identity,
                                             const AddressBook& members, const std::string& source,
+                                            const pawl::identity::Succession& succession,
                                             backup::ValueSpill& values) {
   auto folder = open_unfinished(into, identity);
   if (!folder) return std::unexpected(folder.error());
@@ -97,6 +99,7 @@ std::expected<void, Failure> fill_directory(Recovered& recovered, const std::str
 
   identity::KnownCluster known = founded->known();
   if (identity::is_cluster_name(source)) known.source = source;
+  known.succession = succession;
   std::vector<raft::Configuration> configurations;
   if (members.size() > 1) {
     known = with_initial_members(std::move(known), members);
@@ -120,9 +123,10 @@ std::expected<void, Failure> fill_directory(Recovered& recovered, const std::str
 
 std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
                                              const AddressBook& members, const std::string& source,
+                                             const pawl::identity::Succession& succession,
                                              backup::ValueSpill& values) {
   if (auto owned = act_as_owner_of(into); !owned) return owned;
-  auto done = fill_directory(recovered, into, identity, members, source, values);
+  auto done = fill_directory(recovered, into, identity, members, source, succession, values);
   if (done || !is_unfinished(into) || done.error().exit_code == kExitTryLater) return done;
   // What follows the cause is advice for a running node.
   std::string& what = done.error().what;

@@ -10,6 +10,7 @@ namespace pawl::real {
 /// owner. `source` is the name of the cluster that the rows come from.
 std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
                                              const AddressBook& members, const std::string& source,
+                                             const pawl::identity::Succession& succession,
                                              backup::ValueSpill& values);
 
 }  // namespace pawl::real

@@ -31,7 +31,8 @@ namespace {
 constexpr std::string_view kHowTo =
     "usage: pawld recover --into NEW-DIR [--members LIST] [--stale | --final] [--skip COUNT] [--epoch N] "
     "[--storage S] "
-    "[--longest-lease D] [--groups N] DIR..., where each DIR is a surviving data directory of the old "
+    "[--longest-lease D] [--groups N] [--drill] DIR..., where each DIR is a surviving data directory of the "
+    "old "
     "cluster\n"
     "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [one surviving node alone]\n"
     "  --groups N    the new cluster's number of Raft groups [that of the old cluster]\n"
@@ -39,6 +40,7 @@ constexpr std::string_view kHowTo =
     "  --stale       the directories are backups or damaged, and may lack writes even if they cover a "
     "majority\n"
     "  --final       the directories that are copies were made after their nodes had stopped for good\n"
+    "  --drill       the new cluster is a test, and must never stop the old one or its clients\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
     "  --storage S   back end of NEW-DIR: rocksdb or sqlite [that of the most up-to-date DIR]\n"
     "  --longest-lease D  suspend locks for this long, such as 10m, because lost grants may still run [24h]\n"
@@ -185,6 +187,8 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       if (!members) return wrong(members.error());
       if (members->empty()) return wrong("--members requires a list of ID=HOST:PORT");
       recovery.members.insert(members->begin(), members->end());
+    } else if (word == "--drill") {
+      recovery.is_drill = true;
     } else if (word == "--stale") {
       recovery.is_stale = true;
     } else if (word == "--final" && !syntax.is_restore) {
@@ -225,6 +229,11 @@ recovery::RebuildOptions rebuild_options(const Recovery& recovery, std::optional
           .epoch = recovery.epoch,
           .taken_at = taken_at,
           .longest_lease = recovery.longest_lease.value_or(kLeaseMax)};
+}
+
+identity::Succession succession_of(const Recovery& recovery, const identity::Ancestry& source) {
+  using Stage = identity::Succession::Stage;
+  return identity::succeed(source, read_wall(), recovery.is_drill ? Stage::Drill : Stage::Restored);
 }
 
 std::expected<std::string, Failure> change_group_count(Recovered& recovered, const Recovery& recovery,
@@ -306,8 +315,9 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
   AddressBook members = recovery.members;
   if (members.empty()) members.emplace(identity.node, best.view.known.addresses.at(identity.node));
   identity.node = members.begin()->first;
-  const auto done = write_recovered(recovered, recovery.into, identity, members,
-                                    cluster_name(best.view.known.record), values);
+  const auto done =
+      write_recovered(recovered, recovery.into, identity, members, cluster_name(best.view.known.record),
+                      succession_of(recovery, pawl::identity::ancestry_of(best.view.known)), values);
   if (!done) return std::unexpected(done.error());
   return fmt::format("{}{} holds {} and {}, {}.\n{}{}{}", sources->left_out, recovery.into,
                      quantity(recovered.sequences, "sequence"),

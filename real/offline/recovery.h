@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/address.h"
+#include "core/identity/succession.h"
 #include "core/recovery/rebuild.h"
 #include "real/backup/value_spill.h"
 #include "real/base/failure.h"
@@ -27,6 +28,8 @@ struct Recovery {
   bool is_stale = false;
   /// The operator confirms that no node ran after its directory was copied. `is_stale` overrides that.
   bool are_copies_final = false;
+  /// The new cluster replaces no other (core/identity/succession.h).
+  bool is_drill = false;
   /// As in core/recovery/lost_writes.h.
   std::optional<std::uint64_t> skip;
   std::optional<std::uint64_t> epoch;
@@ -69,6 +72,7 @@ inline constexpr const char* kLastKnownFile = "recovered-sequences";
 using recovery::Recovered;
 
 recovery::RebuildOptions rebuild_options(const Recovery& recovery, std::optional<WallTime> taken_at);
+identity::Succession succession_of(const Recovery& recovery, const identity::Ancestry& source);
 /// Applies --groups, and returns what the operator must know about the change.
 std::expected<std::string, Failure> change_group_count(Recovered& recovered, const Recovery& recovery,
                                                        ProgressReporter& progress);

@@ -113,8 +113,12 @@ std::string recovery_report(const Recovered& recovered, const Recovery& recovery
     text += suspensions_text(recovered, source);
   }
   if (recovered.counter_base) text += counters_text(*recovered.counter_base);
+  if (recovery.is_drill)
+    return text + "This is a drill: keep the old cluster's clients away from it. " +
+           start_text(recovery, identity);
   return text + "Stop the old cluster for good, and never start a node on its data directories again. " +
-         start_text(recovery, identity);
+         start_text(recovery, identity) +
+         " If the old nodes have other addresses, then run `pawl takeover`, which stops them if they return.";
 }
 
 }  // namespace pawl::real

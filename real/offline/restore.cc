@@ -18,12 +18,13 @@ namespace {
 constexpr RecoverySyntax kRestoreSyntax{
     .usage =
         "usage: pawld restore --into NEW-DIR [--members LIST] [--skip COUNT] [--epoch N] [--storage S] "
-        "[--longest-lease D] [--groups N] FILE, or pawld restore --check FILE, "
+        "[--longest-lease D] [--groups N] [--drill] FILE, or pawld restore --check FILE, "
         "where FILE is from `pawl backup`, or - for standard input\n"
         "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [node 1 alone]\n"
         "  --groups N    the new cluster's number of Raft groups [that of the backup]\n"
         "  --remembered-free-keys N  with --groups: the new nodes' flag of that name [its default]\n"
         "  --check       load the backup and compare its state hashes, but write nothing\n"
+        "  --drill       the new cluster is a test, and must never stop the old one or its clients\n"
         "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
         "  --storage S   back end of NEW-DIR: rocksdb or sqlite [rocksdb]\n"
         "  --longest-lease D  suspend locks for this long, such as 10m, because lost grants may still run "
@@ -35,6 +36,12 @@ constexpr RecoverySyntax kRestoreSyntax{
 std::optional<WallTime> start_of(const v1::BackupHeader& header) {
   if (header.time() <= 0 || header.time() > INT64_MAX / seconds(1).ns) return std::nullopt;
   return WallTime{} + seconds(header.time());
+}
+
+identity::Ancestry ancestry_in(const v1::BackupHeader& header) {
+  return {.family = header.family().empty() ? header.cluster_name() : header.family(),
+          .restored_at_us = header.restored_at_us(),
+          .peer_addresses = {header.peer_addresses().begin(), header.peer_addresses().end()}};
 }
 
 std::string describe_backup(const backup::Replayed& replayed) {
@@ -80,8 +87,8 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   const Identity identity{.cluster = ClusterId{header.cluster_id()},
                           .node = members.begin()->first,
                           .storage = recovery->storage.value_or(StorageKind::RocksDb)};
-  if (auto written =
-          write_recovered(*recovered, recovery->into, identity, members, header.cluster_name(), spill);
+  if (auto written = write_recovered(*recovered, recovery->into, identity, members, header.cluster_name(),
+                                     succession_of(*recovery, ancestry_in(header)), spill);
       !written)
     return std::unexpected(written.error());
   return fmt::format("{} holds {}. Later writes are lost.\n{}{}", recovery->into, description, *regrouped,

@@ -290,6 +290,8 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   auto tls = read_tls_options(given);
   if (!tls) return std::unexpected(tls.error());
   config.tls = *std::move(tls);
+  if (given.has_init_user()) config.init_user = given.init_user();
+  if (config.init_user.empty()) return std::unexpected("--init-user: the name is empty");
   // No cluster counts a node whose port is chosen at its start.
   config.forces_bootstrap = given.force_bootstrap() || (config.peer.port == 0 && is_on_loopback(config));
   const auto is_insecure = read_insecure(given);

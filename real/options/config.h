@@ -38,7 +38,7 @@ enum class Readmit : std::uint8_t {
   Manual,  ///< a person, who removes and adds it
 };
 
-/// Stands for --insecure. Release 0.4.0 refuses that flag, but ignores this.
+/// Stands for --insecure.
 inline constexpr const char* kInsecureVariable = "PAWLD_INSECURE";
 
 struct Config {
@@ -85,6 +85,8 @@ struct Config {
   LogLevel log = LogLevel::Info;
   LogFormat log_format = LogFormat::Text;
   std::optional<tls::Options> tls;
+  /// With TLS, only this user's `pawl init` creates a cluster.
+  std::string init_user = "admin";
   /// See exposure.h.
   bool is_insecure = false;
   std::vector<std::string> allowed_hosts;

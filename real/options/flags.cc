@@ -39,7 +39,9 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   text("storage", "storage back end: rocksdb, sqlite, or memory, which writes no file [rocksdb]");
   app.add_option_function<std::uint64_t>(
       "--id", [&to](std::uint64_t it) { to.set_id(it); }, "node ID, unique within the cluster [1]");
-  text("peer", "HOST:PORT to listen on for peers [this node's member address]");
+  text("peer",
+       "HOST:PORT to listen on for peers; a name that resolves to loopback means all addresses if the other "
+       "nodes are elsewhere [this node's member address]");
   text("grpc", "HOST:PORT for gRPC clients, or off [127.0.0.1:7420]");
   text("resp", "HOST:PORT for Redis clients, or off [127.0.0.1:7422]");
   text("resp-mode",
@@ -88,6 +90,8 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
        "to move a running cluster to TLS: allow (also accept plain text, and connect without TLS), then "
        "prefer (connect with TLS), then require [require]");
   text("tls-client-cert", "whether clients need a certificate: optional or require [optional]");
+  text("init-user",
+       "with TLS, the user whose client certificate `pawl init` needs to create a cluster [admin]");
   app.add_flag_callback(
       "--insecure", [&to] { to.set_insecure(true); },
       "let ports beyond loopback serve plain text, and clients without a certificate while access control is "

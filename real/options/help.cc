@@ -22,7 +22,7 @@ constexpr auto kOfflineCommands = std::to_array<OfflineCommand>({
     {"recover", "create a new cluster from the data directories that survive the loss of a majority",
      "--into /var/lib/pawl-new /old/node-2 /old/node-3"},
     {"inspect", "verify the data directory of a stopped node", "/var/lib/pawl"},
-    {"migrate", "convert the data directories of a stopped cluster from before release 0.4.0",
+    {"migrate", "convert the data directories of a stopped cluster from before release 0.5.0",
      "/var/lib/pawl"},
 });
 
@@ -39,7 +39,8 @@ constexpr auto kOptionSubjects = std::to_array<FlagSubject>({
      "--id --members --join --alone --cluster --groups --zone --force-addresses --force-bootstrap"},
     {"Ports", "--peer --grpc --resp --rest --etcd --http --advertise-grpc --advertise-resp --advertise-etcd"},
     {"Redis protocol", "--resp-mode --resp-create --resp-incr-keys"},
-    {"Security", "--tls-cert --tls-key --tls-ca --tls-mode --tls-client-cert --insecure --allow-host"},
+    {"Security",
+     "--tls-cert --tls-key --tls-ca --tls-mode --tls-client-cert --init-user --insecure --allow-host"},
 });
 
 constexpr auto kLimitSubjects = std::to_array<FlagSubject>({

@@ -149,7 +149,7 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word, const 
     case identity::Rebuff::OtherLevel:
       return fmt::format(
           "node {} and this node have no feature level in common; upgrade the older pawld, and finalize a "
-          "cluster below level {} under release 0.4.0 first",
+          "cluster below level {} under release 0.5.0 first",
           word.from.node.value, kOldestLevel);
     case identity::Rebuff::NoMember:
       return fmt::format(
@@ -184,6 +184,38 @@ Error init_error(const identity::InitRefusal& refusal, const identity::Acquainta
       return {ErrorCode::InvalidArgument,
               fmt::format("node {} yields to cluster {}, which still runs; stop one of the two for good",
                           node, known.yielded_to)};
+  }
+  std::unreachable();
+}
+
+Error takeover_error(const identity::TakeoverRefusal& refusal) {
+  using enum identity::TakeoverRefusal::Why;
+  const auto invalid = [](std::string why) { return Error{ErrorCode::InvalidArgument, std::move(why)}; };
+  const std::string addresses = fmt::format("{}", fmt::join(refusal.addresses, ", "));
+  switch (refusal.why) {
+    case NotRestored:
+      return invalid(
+          "this cluster replaces no other: it is a drill, or was not restored or recovered by release 0.6.0 "
+          "or "
+          "later");
+    case Yields: return invalid("this node yields to another cluster; pawl status shows why");
+    case Ended: return invalid("the old nodes were declared gone for good, and are no longer called");
+    case InvalidAddress:
+      return invalid(fmt::format("cannot call {}: give up to {} peer addresses, each a specific HOST:PORT",
+                                 addresses, identity::kOldAddressesMax));
+    case NoAddresses:
+      return invalid("the backup does not have the old nodes' peer addresses; give them to the command");
+    case Asking: return {ErrorCode::Overloaded, "asking the old nodes whether they serve"};
+    case SourceServes:
+      return invalid(fmt::format(
+          "the old cluster still serves at {}, and may have newer writes; if this cluster is to replace it "
+          "anyway, pass --force",
+          addresses));
+    case Unanswered:
+      return invalid(fmt::format(
+          "the old cluster may still serve: {} accepts connections but does not respond, as a pawld before "
+          "0.6.0 would, or one that cannot reach this node; to go on anyway, pass --force",
+          addresses));
   }
   std::unreachable();
 }

@@ -18,6 +18,7 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word,
 /// What the node waits for before it is a member; empty: it is one.
 std::string waiting_text(const identity::Acquaintances& others);
 
+Error takeover_error(const identity::TakeoverRefusal& refusal);
 Error init_error(const identity::InitRefusal& refusal, const identity::Acquaintances& others);
 
 }  // namespace pawl::real

@@ -16,6 +16,7 @@ namespace pawl::real {
 namespace {
 
 constexpr const char* kFile = "members";
+constexpr const char* kSuccessionFile = "succession";
 
 /// A text that has a file of its own. An earlier release could not read further fields of `members` after a
 /// rollback.
@@ -26,6 +27,7 @@ struct NameFile {
 constexpr auto kNameFiles = std::to_array<NameFile>({{"source", &KnownCluster::source},
                                                      {"earlier-cluster", &KnownCluster::earlier_cluster},
                                                      {"yielded-to", &KnownCluster::yielded_to},
+                                                     {"replaced-by", &KnownCluster::replaced_by},
                                                      {"first-admin", &KnownCluster::first_admin}});
 
 std::expected<void, Failure> read_names(const Folder& folder, KnownCluster& known) {
@@ -37,6 +39,9 @@ std::expected<void, Failure> read_names(const Folder& folder, KnownCluster& know
   }
   // The other members then report the source again.
   if (!identity::is_cluster_name(known.source)) known.source.clear();
+  auto succession = KeptCluster::read_succession(folder);
+  if (!succession) return std::unexpected(succession.error());
+  known.succession = *std::move(succession);
   return {};
 }
 
@@ -85,13 +90,18 @@ std::expected<KeptCluster, Failure> KeptCluster::open(Folder& folder, const Conf
   return kept;
 }
 
-std::optional<Address> KeptCluster::known_address(const std::string& path) {
+std::optional<KnownCluster> KeptCluster::read_stored(const std::string& path) {
   if (path.empty()) return std::nullopt;
   const auto text = read_file(path + "/" + kFile);
   if (!text || !*text) return std::nullopt;
-  const auto known = read_members_file(**text);
-  if (!known) return std::nullopt;
-  return known->addresses.at(known->self.node);
+  return read_members_file(**text);
+}
+
+std::expected<identity::Succession, Failure> KeptCluster::read_succession(const Folder& folder) {
+  const auto read = read_file(folder.path_of(kSuccessionFile));
+  if (!read) return std::unexpected(read.error());
+  const std::string text = read->value_or("");
+  return identity::decode_succession(std::string_view(text).substr(0, text.find('\n')));
 }
 
 Failure KeptCluster::failure_of(identity::Refusal refusal) const {
@@ -105,6 +115,10 @@ std::expected<void, Failure> KeptCluster::keep(const KnownCluster& known) {
   for (const auto& [file, text] : kNameFiles)
     if (known.*text != known_.*text)
       if (auto written = folder_->write(file, known.*text + "\n"); !written) return written;
+  if (known.succession != known_.succession)
+    if (auto written = folder_->write(kSuccessionFile, identity::encode_succession(known.succession) + "\n");
+        !written)
+      return written;
   known_ = known;
   return write();
 }

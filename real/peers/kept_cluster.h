@@ -21,8 +21,10 @@ class KeptCluster {
   /// the cluster removed this node; kExitCannotCreate, kExitDisk if it cannot be written.
   static std::expected<KeptCluster, Failure> open(Folder& folder, const Config& config);
 
-  /// Where the others reach the node whose folder is at `path`, as far as a file there says so.
-  static std::optional<Address> known_address(const std::string& path);
+  /// What the file `members` at `path` says, if there is a sound one. It needs no lock.
+  static std::optional<identity::KnownCluster> read_stored(const std::string& path);
+
+  static std::expected<identity::Succession, Failure> read_succession(const Folder& folder);
 
   const identity::KnownCluster& known() const { return known_; }
   const identity::CommandLine& line() const { return line_; }

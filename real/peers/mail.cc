@@ -1,6 +1,7 @@
 // What a host asks of its peers (Mail). The rest of Peers (real/peers/peers.h).
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <memory>
 #include <vector>
@@ -19,7 +20,9 @@ Lineage Peers::lineage() const {
           .life = life_,
           .waiting = yield_reason_.empty() ? logged_birth_ : yield_reason_,
           .awaits_init = others_.awaits_init(),
-          .directory_level = kept_.known().level};
+          .directory_level = kept_.known().level,
+          .succession = kept_.known().succession,
+          .ancestry = identity::ancestry_of(kept_.known())};
 }
 
 std::optional<Error> Peers::initialize(const Initialize& order) {
@@ -27,6 +30,12 @@ std::optional<Error> Peers::initialize(const Initialize& order) {
     return Error{ErrorCode::InvalidArgument,
                  "with TLS, the caller becomes the administrator, so the command needs a client certificate "
                  "(--tls-cert and --tls-key) whose common name is a valid user name"};
+  if (others_.membership().could_found() && !order.admin.empty() && order.admin != init_user_)
+    return Error{
+        ErrorCode::PermissionDenied,
+        fmt::format("user {} may not create a cluster: that needs the client certificate of the user "
+                    "that the nodes' --init-user names, which is admin by default",
+                    order.admin)};
   const bool is_new =
       others_.membership().could_found() && others_.membership().order() == birth::Order::None;
   if (const auto taken = others_.initialize(order.is_forced, order.admin); !taken)
@@ -34,6 +43,18 @@ std::optional<Error> Peers::initialize(const Initialize& order) {
   if (is_new)
     log_.info("an operator has ordered a new cluster forced={} admin={}", order.is_forced, order.admin);
   do_what_follows();
+  return std::nullopt;
+}
+
+std::optional<Error> Peers::take_over(const TakeoverOrder& order) {
+  const auto taken = others_.take_over(order, read_monotonic());
+  do_what_follows();
+  if (!taken) return takeover_error(taken.error());
+  if (order.forgets)
+    log_.warn("an operator has declared that the nodes of the old cluster are gone for good");
+  else
+    log_.warn("an operator has declared the old cluster replaced forced={} untold={}", order.is_forced,
+              fmt::join(kept_.known().succession.untold_addresses(), ","));
   return std::nullopt;
 }
 

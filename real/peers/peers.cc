@@ -43,6 +43,7 @@ Peers::Peers(boost::asio::io_context& loop, const HostSettings& settings,
       failed_(std::move(failed)),
       life_(settings.life),
       is_insecure_(settings.is_insecure),
+      init_user_(settings.init_user),
       others_(kept.membership(), own_greeting(settings), kept.line().groups),
       listening_timer_(loop),
       resolver_(loop,
@@ -55,6 +56,7 @@ Peers::Peers(boost::asio::io_context& loop, const HostSettings& settings,
 Peers::~Peers() {
   for (const auto& [member, link] : links_) link->stop();
   for (const auto& door : doors_) door->stop();
+  for (const auto& [purpose, connection] : takeover_links_) connection.link->stop();
   for (const auto& [number, reader] : readers_) reader.connection->stop();
 }
 
@@ -107,7 +109,8 @@ std::expected<void, std::string> Peers::greeted(Connection connection, const wir
     return std::unexpected(std::move(why));
   }
   if (others_.is_from_other_cluster(connection)) {
-    if (!std::exchange(speaker.is_from_other_cluster, true) && complaints_.size() < kComplaintsMax) {
+    if (!std::exchange(speaker.is_from_other_cluster, true) && complaints_.size() < kComplaintsMax &&
+        greeting.takeover_step == wire::TakeoverStep::None) {
       const std::string why = rebuff_text(identity::Rebuff::OtherCluster, greeting.birth, kept_.known());
       if (complaints_.insert(speaker.host + why).second)
         log_.warn("ignoring peer (repeats are not logged) remote={} reason={}", speaker.host, why);
@@ -172,12 +175,15 @@ void Peers::do_what_follows() {
   if (has_begun_ && membership.known().level > kept_.known().level)
     log_.info("finalizing the upgrade: older versions can no longer open the data directory feature_level={}",
               membership.known().level);
+  log_takeover(kept_.known().succession);
   if (const auto kept = kept_.keep(membership.known()); !kept) return failed_(kept.error());
+  host_.set_mark(others_.mark());
   const auto refusal = others_.refusal();
   // Who was removed may still lead, and have clients who wait.
   if (refusal && refusal != identity::Refusal::Removed) return failed_(kept_.failure_of(*refusal));
   tell_news();
   update_links();
+  update_takeover_links();
   if (membership.has_begun() && !std::exchange(has_begun_, true))
     host_.begin(membership.own_member(), membership.founders(), membership.known().groups);
   resolver_.resolve(others_.hosts_to_resolve());
@@ -226,6 +232,43 @@ void Peers::tell_news() {
     if (link->is_connected() && told_[node] != others_.greeting_to(node)) link->send({greeting_to(node)});
 }
 
+void Peers::update_takeover_links() {
+  const std::set<identity::TakeoverLink> wanted = others_.takeover_links();
+  std::erase_if(takeover_links_, [&](const auto& each) {
+    if (!wanted.contains(each.first)) each.second.link->stop();
+    return !wanted.contains(each.first);
+  });
+  for (const identity::TakeoverLink& purpose : wanted) {
+    TakeoverConnection& connection = takeover_links_[purpose];
+    if (connection.link) {
+      if (connection.link->is_connected() && connection.told != others_.greeting_on(purpose))
+        connection.link->send({greeting_on(purpose)});
+    } else if (const auto address = parse_address(purpose.to)) {
+      const auto greeting = [this, purpose] {
+        others_.connected(purpose);
+        return greeting_on(purpose);
+      };
+      connection.link = std::make_shared<PeerLink>(loop_, kNobody, *address, greeting, log_, [] {}, tls_);
+      connection.link->start();
+    } else {
+      takeover_links_.erase(purpose);
+    }
+  }
+}
+
+std::string Peers::greeting_on(const identity::TakeoverLink& link) {
+  const wire::Greeting& greeting = takeover_links_.at(link).told = others_.greeting_on(link);
+  return wire::encode_greeting({.cluster = cluster_, .sender = self_}, greeting);
+}
+
+void Peers::log_takeover(const identity::Succession& before) const {
+  const identity::Succession& now = others_.membership().known().succession;
+  if (now.stage != identity::Succession::Stage::Declared || before.stage != now.stage) return;
+  for (const std::string& address : before.untold_addresses())
+    if (now.old_addresses.at(address))
+      log_.info("the replaced cluster no longer serves at an old address address={}", address);
+}
+
 void Peers::time_listening() {
   const std::optional<Duration> time = others_.listening();
   if (!time) return;
@@ -246,7 +289,7 @@ void Peers::explain_yielding() {
     return log_.warn("an operator has ended the yielding to another cluster: serving again");
   }
   recovery::Issued issued;
-  for (GroupId id; id.value < host_.group_count(); id = id.next())
+  for (GroupId id; id.value < host_.group_count() && kept_.known().replaced_by.empty(); id = id.next())
     issued.add(host_.group(id).machine(), host_.group(kFirstGroup).machine());
   yield_reason_ = yield_text(now.second, kept_.known(), issued, read_wall());
   log_.error("refusing all requests reason={}", yield_reason_);

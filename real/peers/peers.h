@@ -60,6 +60,7 @@ class Peers final : public Mail {
   std::uint64_t refused_count() const override { return refused_count_; }
   std::vector<RejectedPeer> rejected_peers() const override;
   std::optional<Error> initialize(const Initialize& order) override;
+  std::optional<Error> take_over(const TakeoverOrder& order) override;
   std::optional<Error> begin_finalization() override;
   std::optional<raft::Configuration> continue_finalization() override;
 
@@ -88,6 +89,12 @@ class Peers final : public Mail {
     Instant since;
   };
 
+  struct TakeoverConnection {
+    std::shared_ptr<PeerLink> link;
+    /// What was last said on it.
+    wire::Greeting told{};
+  };
+
   // peers.cc: what comes in, and what follows from it.
   void on_accepted(tls::Stream stream);
   void make_way();
@@ -99,6 +106,9 @@ class Peers final : public Mail {
   std::shared_ptr<PeerLink> open_link(NodeId node, const Address& address);
   std::string greeting_to(NodeId node);
   void tell_news();
+  void update_takeover_links();
+  std::string greeting_on(const identity::TakeoverLink& link);
+  void log_takeover(const identity::Succession& before) const;
   void time_listening();
   void log_birth();
   void log_rivals();
@@ -122,6 +132,7 @@ class Peers final : public Mail {
   std::function<void(Failure)> failed_;
   std::uint64_t life_;
   bool is_insecure_;
+  std::string init_user_;
   identity::Acquaintances others_;
   boost::asio::steady_timer listening_timer_;
   HostResolver resolver_;
@@ -130,6 +141,7 @@ class Peers final : public Mail {
   std::map<NodeId, std::shared_ptr<PeerLink>> links_;
   /// To those whom a new folder asks for its cluster.
   std::vector<std::shared_ptr<PeerLink>> doors_;
+  std::map<identity::TakeoverLink, TakeoverConnection> takeover_links_;
   /// What each node was last told on the connection that it has now.
   std::map<NodeId, wire::Greeting> told_;
   wire::Health health_;

@@ -38,6 +38,15 @@ std::string issued_text(const recovery::Issued& issued, WallTime now) {
 
 std::string yield_text(const std::vector<NodeId>& running, const identity::KnownCluster& known,
                        const recovery::Issued& issued, WallTime now) {
+  if (!known.replaced_by.empty())
+    return fmt::format(
+        "this cluster was replaced by cluster {}, which was restored from its data and has taken over. This "
+        "node's data directory is intact. To fail back, restore a backup of that cluster here. To discard "
+        "that "
+        "cluster instead, stop it for good, and run `pawld recover --stale` on the directories here, or "
+        "`pawl "
+        "init --force` if it has issued no number",
+        known.replaced_by);
   std::vector<std::uint64_t> nodes;
   nodes.reserve(running.size());
   for (const NodeId node : running) nodes.push_back(node.value);

@@ -28,9 +28,11 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "n name count [name count ...] [CREATE] [GUARD lock token] [KEY key]",
      "Allocates from n sequences atomically and returns the last value of each"},
     {"seq.create", -2, "write denyoom fast", 1, 1, 1, "sequence",
-     "name [INITIAL n] [INCREMENT n] [MIN n] [MAX n] [CYCLE] [CLOCK] [GUARD lock token] [KEY key]",
+     "name [INITIAL n] [INCREMENT n] [MIN n] [MAX n] [CYCLE] [CLOCK] [EXPIRABLE] [GUARD lock token] [KEY "
+     "key]",
      "Creates a sequence whose first value is INITIAL (0) + INCREMENT (1). Returns 1 if created, 0 if it "
-     "exists with the same parameters. CLOCK alone creates a timestamp sequence"},
+     "exists with the same parameters. CLOCK alone creates a timestamp sequence. Without EXPIRABLE, it "
+     "refuses a time to live"},
     {"ts.next", -2, "write denyoom fast", 1, 1, 1, "sequence", "name [GUARD lock token] [KEY key]",
      "Allocates a strictly increasing timestamp in microseconds since 1970; creates the sequence if it does "
      "not exist"},
@@ -38,8 +40,8 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
     {"seq.delete", -2, "write fast", 1, 1, 1, "sequence", "name [GUARD lock token] [KEY key]",
      "Deletes a sequence"},
     {"seq.alter", -3, "write denyoom fast", 1, 1, 1, "sequence",
-     "name [RESTART n] [INCREMENT n] [MIN n] [MAX n] [CYCLE|NOCYCLE] [GUARD lock token] [KEY key]",
-     "Changes a sequence's parameters; RESTART n makes n the next value"},
+     "name [RESTART n] [INCREMENT n] [MIN n] [MAX n] [CYCLE|NOCYCLE] [REWIND] [GUARD lock token] [KEY key]",
+     "Changes a sequence's parameters; RESTART n makes n the next value, and REWIND allows values to repeat"},
     {"seq.list", -1, "readonly", 0, 0, 0, "sequence", "[PREFIX prefix] [AFTER name] [LIMIT n] [WITHVALUES]",
      "Returns a cursor (empty at the end) and sequence names in byte order; WITHVALUES adds their last "
      "values"},

@@ -31,6 +31,8 @@ struct Options {
   bool create = false;
   bool clock = false;
   bool with_values = false;
+  bool expirable = false;
+  bool rewind = false;
 };
 
 bool set_once(std::optional<std::int64_t>& option, std::string_view text) {
@@ -81,6 +83,10 @@ std::optional<Options> read_options(const Command& command, std::size_t at,
       if (std::exchange(options.clock, true)) return std::nullopt;
     } else if (is_word(word, "WITHVALUES")) {
       if (std::exchange(options.with_values, true)) return std::nullopt;
+    } else if (is_word(word, "EXPIRABLE")) {
+      if (std::exchange(options.expirable, true)) return std::nullopt;
+    } else if (is_word(word, "REWIND")) {
+      if (std::exchange(options.rewind, true)) return std::nullopt;
     } else if (is_word(word, "GUARD")) {
       if (options.guard) return std::nullopt;
       options.guard = read_guard(command, at);
@@ -94,8 +100,8 @@ std::optional<Options> read_options(const Command& command, std::size_t at,
 }
 
 Read read_create(const Command& command) {
-  const auto options =
-      read_options(command, 2, {"INITIAL", "INCREMENT", "MIN", "MAX", "CYCLE", "CLOCK", "KEY", "GUARD"});
+  const auto options = read_options(
+      command, 2, {"INITIAL", "INCREMENT", "MIN", "MAX", "CYCLE", "CLOCK", "EXPIRABLE", "KEY", "GUARD"});
   if (!options) return std::unexpected(wrong_words(command));
   const machine::SequenceParameters parameters{.initial = options->initial.value_or(0),
                                                .increment = options->increment.value_or(1),
@@ -104,7 +110,8 @@ Read read_create(const Command& command) {
                                                .cycle = options->cycle.value_or(false),
                                                .follows_clock = options->clock};
   return one(
-      Request{options->key, machine::SequenceCreate{std::string(command[1]), parameters}, options->guard},
+      Request{options->key, machine::SequenceCreate{std::string(command[1]), parameters, options->expirable},
+              options->guard},
       Shape::IsNew);
 }
 
@@ -123,7 +130,10 @@ Read read_reserve(const Command& command) {
   SequenceCommand read = one(reserve(name, *count, *options), is_next ? Shape::LastNumber : Shape::Range);
   if (!options->initial) return read;
   read.more.push_back(std::move(read.content));
-  read.content = Request{{}, machine::SequenceCreate{name, {.initial = *options->initial}}};
+  read.content =
+      Request{{},
+              machine::SequenceCreate{
+                  .name = name, .parameters = {.initial = *options->initial}, .is_expirable = true}};
   read.join = Join::Last;
   return read;
 }
@@ -168,8 +178,8 @@ Read read_delete(const Command& command) {
 }
 
 Read read_alter(const Command& command) {
-  const auto options =
-      read_options(command, 2, {"RESTART", "INCREMENT", "MIN", "MAX", "CYCLE", "NOCYCLE", "KEY", "GUARD"});
+  const auto options = read_options(
+      command, 2, {"RESTART", "INCREMENT", "MIN", "MAX", "CYCLE", "NOCYCLE", "REWIND", "KEY", "GUARD"});
   if (!options) return std::unexpected(wrong_words(command));
   return one(Request{options->key,
                      machine::SequenceAlter{.name = std::string(command[1]),
@@ -177,7 +187,8 @@ Read read_alter(const Command& command) {
                                             .increment = options->increment,
                                             .min = options->min,
                                             .max = options->max,
-                                            .cycle = options->cycle},
+                                            .cycle = options->cycle,
+                                            .rewind = options->rewind},
                      options->guard},
              Shape::Gone);
 }

@@ -17,6 +17,7 @@ class JobBatch {
       : runs_(runs), controls_(controls), turns_heavy_(turns_heavy), finished_(runs.size()) {}
 
   BatchResult run(Backend& backend) {
+    level_ = backend.feature_level();
     const Instant began_at = read_monotonic();
     const Job& job = runs_.front().job;
     std::vector<transactions::BatchedScript> scripts;
@@ -50,6 +51,7 @@ class JobBatch {
     const std::size_t earlier_writes = all.steps.size();
 
     Budget budget(controls_, runs_[at].deadline, [&] { return at == 0 && become_heavy(); });
+    work.set_level(level_);
     Attempt attempt(runs_[at].job, backend, budget, work);
     Reply reply = budget.charge_instructions(0) ? runs_[at].job.body(attempt) : Reply();
     const std::optional<Error>& stop_reason = budget.stop_reason();
@@ -85,6 +87,7 @@ class JobBatch {
   std::vector<FinishedJob> finished_;
   Instant closes_at_ = kNever;
   bool is_heavy_ = false;
+  FeatureLevel level_ = kSupportedLevel;
   bool reads_first_key_ = false;
   bool writes_first_key_ = false;
 };

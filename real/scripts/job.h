@@ -21,6 +21,7 @@ class Attempt;
 class Backend : public transactions::Backend {
  public:
   virtual Instant deadline() const = 0;
+  virtual FeatureLevel feature_level() const { return kSupportedLevel; }
 };
 
 struct Job {

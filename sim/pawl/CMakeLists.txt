@@ -18,7 +18,7 @@ pawl_library(pawl_under_test
   store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
   scenario/draw.cc scenario/draw_store.cc scenario/draw_zones.cc scenario/scenario.cc scenario/validate.cc
   restore/contents_check.cc restore/disasters.cc restore/old_cluster.cc restore/restored_node.cc restore/service_check.cc
-  restore/meetings.cc restore/neighbourhood.cc restore/regroup_check.cc restore/source_return.cc
+  restore/copies.cc restore/meetings.cc restore/neighbourhood.cc restore/regroup_check.cc restore/source_return.cc
   oracle/cost.cc oracle/responses.cc store/accounting.cc store/key_ages.cc store/request_limits.cc store/told_leases.cc
   oracle/lease_bound.cc store/reply_order.cc store/workloads_pipeline.cc
   store/range_moves.cc store/workloads_ranges.cc

@@ -223,7 +223,7 @@ Folder Pawl::empty_folder(const Plan& plan, HostId, std::uint64_t life) {
 PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
   node::Options options = boot.plan.options;
   options.raft.self = boot.image.member_of(node_of(boot.host));
-  options.raft.may_be_old = boot.image.is_old();
+  options.is_copy = options.raft.may_be_old = boot.image.is_old();
   if (!boot.plan.zones.empty()) options.zone = boot.plan.zones.at(node_of(boot.host));
   // A node that is still joining forgets nobody (identity::Membership::follow).
   const DiskImage& first = boot.image.of(kFirstGroup);

@@ -169,11 +169,11 @@ def bootstrap(count, programs, folder):
         cluster.kill()
         cluster.start()
         cluster.expect_next(1)
-        expect_level(cluster, 6)
+        expect_level(cluster, 7)
 
 
 def finalize(count, programs, folder):
-    with Operated(programs, folder, count, "--bootstrap-level", "5") as cluster:
+    with Operated(programs, folder, count, "--bootstrap-level", "6") as cluster:
         last = cluster.nodes[-1]
         cluster.start()
         cluster.expect_next(1)
@@ -182,22 +182,22 @@ def finalize(count, programs, folder):
             cluster.wait_until("health", 1)
             cluster.expect("--timeout 2 upgrade finalize", 1, f"node {last.id} is not connected")
             last.start()
-        expect_level(cluster, 5)
+        expect_level(cluster, 6)
         for _ in range(2):
-            cluster.expect("--timeout 60 upgrade finalize", 0, "feature level 6")
+            cluster.expect("--timeout 60 upgrade finalize", 0, "feature level 7")
         cluster.kill()
         cluster.start()
-        expect_level(cluster, 6)
+        expect_level(cluster, 7)
         require("restored" not in log_of(last), "finalizing made the data directory look like a restored copy")
         if count > 1:
             replace_disk(last)
             cluster.wait_until("health")
-            expect_level(cluster, 6)
+            expect_level(cluster, 7)
         cluster.expect_next(2)
         cluster.stop()
         subprocess.run([programs / "pawld", "recover", "--into", folder / "new", *(it.data for it in cluster.nodes)],
                        check=True, capture_output=True, timeout=60)
-        require("\nformat 12\n" in (folder / "new/identity").read_text(), "recovery lowered the feature level")
+        require("\nformat 13\n" in (folder / "new/identity").read_text(), "recovery lowered the feature level")
 
 
 def make_stories(programs, _):

@@ -155,7 +155,7 @@ def upgrade_and_roll_back(old, new, folder):
 
 
 def upgrade_beyond_loopback(old, new, folder, is_secured):
-    """By the steps of CHANGELOG.md: an open cluster gets a variable, and a secured one needs nothing."""
+    """An open cluster keeps its variable, and a secured one needs nothing."""
     environment = os.environ if is_secured else dict(os.environ, PAWLD_INSECURE="1")
     with Operated(new.programs, folder, 3) as cluster:
         if is_secured:
@@ -163,7 +163,8 @@ def upgrade_beyond_loopback(old, new, folder, is_secured):
         for node in cluster.nodes:
             for at in (node.command.index(flag) + 1 for flag in ("--peer", "--grpc", "--resp")):
                 node.command[at] = "0.0.0.0:" + node.command[at].split(":")[1]
-            start_with(node, old)
+            start_with(node, old, env=environment)
+        cluster.wait_until("init")
         if is_secured:
             cluster.enable_access_control()
         with Counters(cluster) as counters:
@@ -209,7 +210,7 @@ def old_version_is_refused(old, new, folder):
         wait_for(lambda: "upgrade the older pawld" in log_of(third), "node 3 gave no reason")
         cluster.expect_next(2)
         terminate(third)
-        # 0.4.0 leaves a new directory at format 7 until it is admitted.
+        # A new directory has the oldest format of its release until the node is admitted.
         subprocess.run([new.programs / "pawld", "migrate", third.data], check=True, capture_output=True, timeout=60)
         start_with(third, new)
         cluster.wait_until("health")

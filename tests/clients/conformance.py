@@ -26,11 +26,13 @@ from proxy import Network
 from recipe_cases import Recipes
 from retry_cases import Retries
 from scope_cases import Scopes
+from second_site_cases import SecondSite, Sites
 from secured_cases import Secured, SecuredNode
 from transaction_cases import Transactions
 
 # Those that wait longest come first.
-CASES = (Outages, Contract, Scopes, Processes, Recipes, Watches, Locks, Secured, Retries, Transactions, Keys, Sequences)
+CASES = (Outages, Contract, Scopes, Processes, Recipes, Watches, Locks, Secured, Sites, Retries, Transactions, Keys,
+         Sequences)
 # The CLI has only the contract and scopes, and C++ has no recipes.
 KINDS = {"cli": {Contract, Scopes}, "cpp": set(CASES) - {Recipes}}
 ALSO_FOR_CLI = {"test_transaction_costs_its_size"}
@@ -59,6 +61,7 @@ class Servers:
                                          f"--http={nodes.LOOPBACK}:{self.monitoring_port}"]
         self.single.start()
         self.secured = SecuredNode(make_cluster(options, directory / "secured", 1, cleanup))
+        self.second_site = SecondSite(*(make_cluster(options, directory / it, 1, cleanup) for it in ("old", "new")))
         self.behind = start_shifted(make_cluster(options, directory / "behind", 1, cleanup), -600)
         if options.slow:
             self.ahead = start_shifted(make_cluster(options, directory / "ahead", 1, cleanup), 3 * DAY_S)

@@ -154,9 +154,9 @@ TEST(Acquaintances, ANodeOfTheLastReleaseIsAcceptedUnlessItsClusterIsNotFinalize
     bool is_accepted;
   };
   const KnownCluster empty = first_start(line_of(2), 77).value();
-  for (const Case& it : {Case{founder(2), {5, 5, 5}, true}, Case{founder(2), {5, 5, 3}, true},
-                         Case{founder(2), {5, 4, 4}, false}, Case{founder(2), {5, 0, 0}, false},
-                         Case{empty, {5, 0, 0}, true}, Case{empty, {4, 0, 0}, false}}) {
+  for (const Case& it : {Case{founder(2), {6, 6, 6}, true}, Case{founder(2), {6, 6, 5}, true},
+                         Case{founder(2), {6, 5, 5}, false}, Case{founder(2), {6, 0, 0}, false},
+                         Case{empty, {6, 5, 5}, true}, Case{empty, {5, 0, 0}, false}}) {
     for (const KnownCluster& own : {founder(1), first_start(line_of(1), 55).value()}) {
       Process node(own, "m1", 1);
       wire::Greeting greeting = Process(it.peer, "m2", 2).greeting_to(NodeId{1});

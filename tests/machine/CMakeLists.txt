@@ -1,7 +1,7 @@
 find_package(rapidcheck REQUIRED)
 
 pawl_test(machine_test branches_test.cc guards_test.cc idempotency_test.cc limits_test.cc locks_test.cc name_index_test.cc quota_test.cc remembering_test.cc request_key_test.cc roots_test.cc rows_test.cc
-          sequence_table_test.cc sequence_test.cc sequences_test.cc sessions_test.cc shared_locks_test.cc times_test.cc
+          sequence_guard_test.cc sequence_table_test.cc sequence_test.cc sequences_test.cc sessions_test.cc shared_locks_test.cc times_test.cc
           stored_sequences_test.cc transactions_test.cc
           LIBS pawl_machine LABELS core)
 pawl_test(machine_property_test history_property_test.cc request_table_test.cc sequence_property_test.cc

@@ -65,7 +65,7 @@ TEST(Idempotency, AReplayIsMarkedOnceItsIncarnationHasEnded) {
       {{create, draw("r/s"), SequenceDelete{"r/other"}}, false},
       {{remove}, true},
       {{remove, create}, true},
-      {{SequenceAlter{.name = "r/s", .restart = 1}}, true},
+      {{SequenceAlter{.name = "r/s", .restart = 1, .rewind = true}}, true},
   };
   const std::vector<Operation> requests{
       draw("r/s"),

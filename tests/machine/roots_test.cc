@@ -135,6 +135,7 @@ TEST_F(Roots, ASequenceFromBeforeNeverStaysAtItsRevision) {
 // The number is that of the last version before roots counted.
 TEST_F(Roots, EntriesFromBeforeMakeTheVeryStatesThatTheyMade) {
   story.edition = legacy::Edition::Second;
+  story.rules.level = kSequenceGuardLevel - 1;
   const std::int64_t ms = story.wall.ns / 1'000'000;
   const std::vector<std::string> names{"a", "a/x", "{a}y", "b/z"};
   Hasher told;

@@ -54,7 +54,7 @@ TEST_F(SequenceExpiry, EndsWithItsSequence) {
 
 /// `pawl resume` alters a sequence, which must not make a counter of a rate limiter permanent.
 TEST_F(SequenceExpiry, SurvivesAnAlterationFromLevelFourOn) {
-  const SequenceAlter alter{.name = "s", .restart = 7};
+  const SequenceAlter alter{.name = "s", .restart = 7, .rewind = true};
   const std::vector<Operation> alterations{alter, SequenceAlter{.name = "s", .increment = 2},
                                            Transaction{{}, {alter, draw("s"), alter}},
                                            Transaction{{}, {alter, SequenceReserve{"missing"}}}};

@@ -107,9 +107,9 @@ TEST(Folder, AnotherFormatIsRefused) {
   const std::string text = read_file(temporary / "d/identity");
   const auto with_format = [&](const std::string& format) {
     std::string other = text;
-    return other.replace(text.find("format 11"), 9, "format " + format);
+    return other.replace(text.find("format 12"), 9, "format " + format);
   };
-  write_file(temporary / "d/identity", with_format("13"));
+  write_file(temporary / "d/identity", with_format("14"));
   expect_refused(temporary / "d", kSelf, kExitData, "use a newer pawld");
   write_file(temporary / "d/identity", with_format("1"));
   expect_refused(temporary / "d", kSelf, kExitData, "`pawld migrate --into NEW-DIR`");

@@ -25,7 +25,7 @@ std::string recover_with_part(const machine::Step& step) {
   const TemporaryFolder folder;
   backup::ValueSpill values(folder / "values");
   EXPECT_TRUE(write_recovered(old, folder / "old", {ClusterId{1}, NodeId{1}},
-                              {{NodeId{1}, *parse_address("127.0.0.1:1")}}, "", values));
+                              {{NodeId{1}, *parse_address("127.0.0.1:1")}}, "", {}, values));
   Recovery recovery;
   recovery.into = folder / "new";
   recovery.from = {folder / "old"};

@@ -149,7 +149,13 @@ class Operator:
             await self.cluster.start(node)
 
         nodes = self.cluster.nodes
-        await asyncio.gather(*map(move, random.choice([nodes, random.sample(nodes, 1)])))
+        moved = random.choice([nodes, random.sample(nodes, 1)])
+        await asyncio.gather(*map(move, moved))
+        # Copies that are a majority wait for the operator, except under the previous release.
+        deadline = self.cluster.deadline()
+        while len(moved) > 1 and (await self.cluster.pawl("health")).status != 0 and now() < deadline:
+            await self.cluster.pawl("init", "--force")
+            await asyncio.sleep(0.7)
         await self.cluster.healthy()
 
     async def corrupt_disk(self):

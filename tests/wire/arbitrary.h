@@ -78,7 +78,8 @@ inline machine::SequenceAlter any_alter(std::string name) {
           .increment = any_bool() ? std::optional<std::int64_t>(3) : std::nullopt,
           .min = maybe(any_signed),
           .max = maybe(any_signed),
-          .cycle = maybe(any_bool)};
+          .cycle = maybe(any_bool),
+          .rewind = any_bool()};
 }
 /// What machine::validate lets pass.
 inline machine::Step any_step() {

@@ -324,8 +324,12 @@ Trial Participant::run_part(const Hold& hold, machine::Branch branch, std::uint6
   as_prepared.wall = {hold.wall_ns};
   as_prepared.wall_lead = {hold.wall_lead_ns};
   // A new leader may not know yet that the level has risen.
-  if (timestamp != store::kPendingTimestamp)
+  if (timestamp != store::kPendingTimestamp) {
     as_prepared.rules.level = std::max(context_.rules.level, hold.level);
+    // A part that has voted must not meet a guard that its trial did not.
+    if (hold.level < kSequenceGuardLevel)
+      as_prepared.rules.level = std::min(as_prepared.rules.level, kSequenceGuardLevel - 1);
+  }
   machine::StateMachine::PartRun part{.timestamp = timestamp,
                                       .is_trial = timestamp == store::kPendingTimestamp,
                                       .number_floor = hold.number_floor};

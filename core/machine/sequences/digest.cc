@@ -16,6 +16,8 @@ void add_sequence(Hasher& hasher, const AnySequence& sequence) {
   hasher.add(sequence.revision).add(sequence.incarnation);
   // Versions that do not know of it agree on all that were there before.
   if (parameters.follows_clock) hasher.add(std::uint64_t{1});
+  if (parameters.is_permanent) hasher.add(std::uint64_t{2});
+  if (parameters.last_issued) hasher.add(std::uint64_t{3}).add(*parameters.last_issued);
 }
 
 }  // namespace

@@ -23,6 +23,16 @@ struct SequenceParameters {
   /// Its values are times: each is the number of microseconds since 1970 by the cluster's calendar, or the
   /// one after the last value if that is larger. It has no other parameters.
   bool follows_clock = false;
+
+  // The state machine sets the remaining fields, from kSequenceGuardLevel on. It ignores them in a request.
+  /// The sequence refuses a time to live, and has none.
+  bool is_permanent = false;
+  /// The last value that the sequence has issued, while `current` does not show it: from an alteration or a
+  /// suspension until the next value is issued. The client API leaves it out.
+  std::optional<std::int64_t> last_issued = std::nullopt;
+
+  /// Returns the fields that a request can set.
+  SequenceParameters as_requested() const { return {initial, increment, min, max, cycle, follows_clock}; }
   bool operator==(const SequenceParameters&) const = default;
 };
 
@@ -40,10 +50,14 @@ struct Sequence {
   bool operator==(const Sequence&) const = default;
 };
 
-/// Idempotent: creating it again with equal parameters succeeds and changes nothing.
+/// Idempotent: creating it again with equal parameters succeeds. That changes nothing, except that it makes a
+/// sequence permanent which has values left and no time to live.
 struct SequenceCreate {
   std::string name;
   SequenceParameters parameters;
+  /// The request does not make the sequence permanent. This is no part of the request's fingerprint, which
+  /// must be the same on nodes that do not know the field.
+  bool is_expirable = false;
   bool operator==(const SequenceCreate&) const = default;
 };
 
@@ -77,6 +91,8 @@ struct SequenceAlter {
   std::optional<std::int64_t> min = std::nullopt;
   std::optional<std::int64_t> max = std::nullopt;
   std::optional<bool> cycle = std::nullopt;
+  /// The sequence may issue values again. Like `is_expirable`, this is no part of the fingerprint.
+  bool rewind = false;
   bool operator==(const SequenceAlter&) const = default;
 };
 

@@ -62,6 +62,19 @@ std::uint64_t values_left(const SequenceParameters& parameters, std::int64_t cur
   return steps_to_bound(parameters, current);
 }
 
+std::optional<std::int64_t> last_issued_value(const SequenceParameters& parameters, std::int64_t current) {
+  if (parameters.cycle) return std::nullopt;
+  if (parameters.last_issued) return parameters.last_issued;
+  return current == parameters.initial ? std::nullopt : std::optional(current);
+}
+
+bool could_repeat(const SequenceParameters& before, std::int64_t last, const SequenceParameters& after) {
+  if (after.cycle || counts_up(after) != counts_up(before)) return true;
+  const auto first = first_value(after);
+  PAWL_CHECK(first.has_value());
+  return counts_up(after) ? *first <= last : *first >= last;
+}
+
 std::expected<Allocation, Shortage> allocate(const SequenceParameters& parameters, std::int64_t current,
                                              std::int64_t count) {
   PAWL_CHECK(count >= 1);

@@ -39,6 +39,13 @@ bool can_stand_at(const SequenceParameters& parameters, std::int64_t current);
 /// How many values follow `current` up to the bound, before any cycle.
 std::uint64_t values_left(const SequenceParameters& parameters, std::int64_t current);
 
+/// The last value that the sequence is known to have issued. None if it is unused, or cycles.
+std::optional<std::int64_t> last_issued_value(const SequenceParameters& parameters, std::int64_t current);
+
+/// Whether a sequence that has issued `last` with the parameters `before` could issue a value again with the
+/// valid parameters `after`.
+bool could_repeat(const SequenceParameters& before, std::int64_t last, const SequenceParameters& after);
+
 /// The `count` (at least 1) values that follow `current`; all or none. A cycle begins again only when none is
 /// left, so an allocation is never torn. The parameters are valid, and `current` is the initial value or one
 /// handed out.

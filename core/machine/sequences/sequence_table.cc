@@ -80,9 +80,15 @@ void SequenceTable::index_anew() {
 }
 
 void SequenceTable::set_parameters(Slot& slot, const SequenceParameters& parameters) {
-  if (slot.parameters) --own_parameters_;
-  slot.parameters = parameters == kUsual ? nullptr : std::make_shared<const SequenceParameters>(parameters);
-  if (slot.parameters) ++own_parameters_;
+  if (slot.parameters.use_count() != 0) --own_parameters_;
+  if (parameters == kUsual) {
+    slot.parameters = nullptr;
+  } else if (parameters == kUsualPermanent) {
+    slot.parameters = Parameters(Parameters(), &kUsualPermanent);
+  } else {
+    slot.parameters = std::make_shared<const SequenceParameters>(parameters);
+    ++own_parameters_;
+  }
 }
 
 void SequenceTable::count_in(Slot& restored) {
@@ -176,7 +182,7 @@ void SequenceTable::erase(Place place) {
   }
   deleted_.emplace_back(erased.name.view());
   name_bytes_ -= erased.name.view().size();
-  if (erased.parameters) --own_parameters_;
+  if (erased.parameters.use_count() != 0) --own_parameters_;
   const auto number = static_cast<std::uint32_t>(place);
   index_.erase(erased.hash, number);
   order_.erase(order_.lower_bound(erased.name.view(), name_of()), name_of());

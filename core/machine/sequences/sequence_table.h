@@ -83,7 +83,7 @@ class SequenceTable {
 
   struct Slot {
     ShortText name;
-    /// Null: the usual ones, which most sequences have.
+    /// Null for kUsual, which most sequences have. It points to kUsualPermanent without owning it.
     Parameters parameters;
     std::int64_t current = 0;
     std::uint64_t revision = 0;
@@ -99,6 +99,7 @@ class SequenceTable {
   };
 
   static constexpr SequenceParameters kUsual{};
+  static constexpr SequenceParameters kUsualPermanent{.is_permanent = true};
   static constexpr std::uint32_t kChangedMax = UINT32_MAX / 2;
 
   static SequenceView view_of(const Slot& slot) {

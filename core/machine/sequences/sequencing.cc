@@ -54,6 +54,20 @@ bool may_be_suspended(const SequenceView& sequence, const Shortage& shortage) {
   return shortage.left == 0 && !shortage.begins_again && sequence.revision >> 48U != 0;
 }
 
+/// A restore below kSequenceGuardLevel does not record the last value of a sequence that it suspends.
+bool may_hide_last_value(const SequenceView& sequence) {
+  return !sequence.parameters.last_issued &&
+         may_be_suspended(sequence, {.left = values_left(sequence.parameters, sequence.current)});
+}
+
+Outcome refuse_rewind(std::int64_t last) {
+  return refuse(
+      ErrorCode::Exhausted,
+      "nothing was changed: the sequence has reached " + std::to_string(last) +
+          ", and would issue values again if it restarted at or before that, reversed its "
+          "direction or cycled; if you mean that, repeat the request with rewind (--rewind, REWIND)");
+}
+
 Outcome refuse_suspended() {
   return refuse(ErrorCode::Exhausted,
                 "0 left: the sequence is exhausted, or suspended after a restore; `pawl resume` lists the "
@@ -73,19 +87,34 @@ std::uint64_t first_revision(std::uint64_t incarnation, const ApplyContext& cont
 }  // namespace
 
 Outcome StateMachine::change(const SequenceCreate& create, Applying& applying) {
+  const bool wants_permanent = !create.is_expirable && applying.context.rules.level >= kSequenceGuardLevel;
+  SequenceParameters wanted = create.parameters.as_requested();
   auto place = sequences_.find(create.name);
   if (place == SequenceTable::Place::None) {
     if (keys_->find("", create.name) != nullptr) return refuse_key();
-    place = begin_sequence(create.name, create.parameters, applying);
+    wanted.is_permanent = wants_permanent;
+    place = begin_sequence(create.name, wanted, applying);
     if (place == SequenceTable::Place::None) return refuse_to_count_on();
     PAWL_SOMETIMES("machine.creates");
     return Created{sequences_[place].copy(), true};
   }
-  const SequenceView existing = sequences_[place];
-  PAWL_SOMETIMES("machine.exists-as-asked-for", existing.parameters == create.parameters);
-  PAWL_SOMETIMES("machine.exists-with-other-parameters", existing.parameters != create.parameters);
-  if (existing.parameters != create.parameters) return refuse_other_parameters(existing.parameters);
-  return Created{existing.copy(), false};
+  const SequenceParameters existing = sequences_[place].parameters.as_requested();
+  PAWL_SOMETIMES("machine.exists-as-asked-for", existing == wanted);
+  PAWL_SOMETIMES("machine.exists-with-other-parameters", existing != wanted);
+  if (existing != wanted) return refuse_other_parameters(existing);
+  if (wants_permanent && !sequences_[place].parameters.is_permanent)
+    make_permanent(create.name, place, applying);
+  return Created{sequences_[place].copy(), false};
+}
+
+/// The revision stays, because it counts the requests that issue or change values.
+void StateMachine::make_permanent(const std::string& name, SequenceTable::Place place,
+                                  Applying& /*applying*/) {
+  Sequence sequence = sequences_[place].copy();
+  if (store::Reader{*keys_, sequences_, {}}.expiry_of(name, sequence.incarnation) != nullptr) return;
+  PAWL_SOMETIMES("machine.existing-sequence-becomes-permanent");
+  sequence.parameters.is_permanent = true;
+  sequences_.replace(place, sequence);
 }
 
 SequenceTable::Place StateMachine::begin_sequence(const std::string& name,
@@ -142,6 +171,11 @@ Outcome StateMachine::change(const SequenceReserve& reserve, Applying& applying)
   const Reserved reserved{allocation->first, allocation->last,
                           reserve.count,     sequence.parameters.increment,
                           *revision,         sequence.incarnation};
+  if (sequence.parameters.last_issued) {
+    Sequence used = sequence.copy();
+    used.parameters.last_issued.reset();
+    sequences_.replace(place, used);
+  }
   sequences_.advance(place, allocation->last, *revision);
   return reserved;
 }
@@ -161,7 +195,8 @@ Outcome StateMachine::change(const SequenceDelete& remove, Applying& applying) {
   return Deleted{incarnation};
 }
 
-/// What follows is a new sequence, as far as anybody can tell: numbers of the old one may come again.
+/// What follows is a new incarnation. From kSequenceGuardLevel on, it issues the values of earlier ones again
+/// only if the request says so.
 Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   const auto place = sequences_.find(alter.name);
   const bool is_there = place != SequenceTable::Place::None;
@@ -185,9 +220,19 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
     return refuse(ErrorCode::Exhausted, "the altered sequence would be invalid: " + valid.error().detail +
                                             " (or give a restart value)");
   }
+  const SequenceView before = sequences_[place];
+  const std::optional<std::int64_t> last = last_issued_value(before.parameters, before.current);
+  const bool goes_back = last && could_repeat(before.parameters, *last, parameters);
+  const bool is_guarded = applying.context.rules.level >= kSequenceGuardLevel;
+  PAWL_SOMETIMES("machine.alter-would-repeat-a-value", is_guarded && goes_back && !alter.rewind);
+  PAWL_SOMETIMES("machine.sequence-is-rewound", is_guarded && goes_back && alter.rewind);
+  if (is_guarded && goes_back && !alter.rewind) return refuse_rewind(*last);
+  const bool is_logged = goes_back && !may_hide_last_value(before);
   const auto incarnation = take_number({What::Begin, alter.name, place}, applying);
   if (!incarnation) return refuse_to_count_on();
   PAWL_SOMETIMES("machine.alters");
+  if (is_logged) deleted_sequences_.push_back({.name = alter.name, .last_value = *last, .is_rewind = true});
+  parameters.last_issued = is_guarded && !goes_back ? last : std::nullopt;
   next.current = parameters.initial;
   next.revision = first_revision(*incarnation, applying.context);
   const std::uint64_t previous = std::exchange(next.incarnation, *incarnation);

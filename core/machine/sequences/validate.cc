@@ -16,7 +16,7 @@ Valid validate_count(std::int64_t count, const RequestLimits& limits) {
 }  // namespace
 
 Valid validate(const SequenceParameters& parameters) {
-  if (parameters.follows_clock && parameters != SequenceParameters{.follows_clock = true})
+  if (parameters.follows_clock && parameters.as_requested() != SequenceParameters{.follows_clock = true})
     return invalid("a timestamp sequence takes no other parameters: omit them");
   if (parameters.increment == 0) return invalid("the increment is 0: use a positive or negative value");
   const std::int64_t min = parameters.min.value_or(INT64_MIN);

@@ -192,6 +192,13 @@ bool allows_expiry(const ExtendKeyRequest& extend, ClusterTime before, ClusterTi
 Result<WriteReply> execute(Writer& writer, const ExtendKeyRequest& extend) {
   KeyUpdate update(writer, extend.space, extend.key);
   if (update.sequence() && !extend.include_sequence) return is_a_sequence();
+  if (const machine::SequenceTable& sequences = writer.reader.sequences;
+      update.sequence() && !extend.persist && sequences[sequences.find(extend.key)].parameters.is_permanent) {
+    PAWL_SOMETIMES("store.permanent-sequence-refuses-a-time-to-live");
+    return failure(ErrorCode::WrongType,
+                   "the sequence is permanent and takes no time to live, because it would start again after "
+                   "that; delete it instead, or create such sequences as expirable");
+  }
   if (extend.return_previous) update.include_previous();
   const Version* timed = update.sequence()
                              ? writer.reader.expiry_of(extend.key, update.sequence()->create_revision)

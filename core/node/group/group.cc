@@ -110,6 +110,7 @@ void Group::dispatch(Input& input, const Liveness* liveness, Choices& choices, S
                         [&](HandOver it) { transfer_.begin(it.to, liveness, ctx); },
                         [&](EndChange) { raft_.end_change(ctx.now.monotonic); },
                         [&](PeerBack) { quiescence_.wake_up(); }, [](TimerFired) {},
+                        [&](ConfirmCopy) { recovery_.confirm_copy(); },
                         [&](Retire) {
                           PAWL_SOMETIMES("node.retires-as-leader", raft_.is_leader());
                           PAWL_SOMETIMES("node.retires-as-follower", !raft_.is_leader());

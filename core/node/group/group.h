@@ -88,6 +88,7 @@ class Group {
   const Calendar& clocks() const { return time_.calendar(); }
   const EphemeralKeys& ephemeral_keys() const { return ephemeral_; }
   bool is_retiring() const { return lifecycle_.is_retiring; }
+  bool awaits_operator() const { return recovery_.awaits_operator(); }
   bool has_waiting_reads() const { return pending_.has_reads(); }
   bool awaits_confirmation() const { return pending_.has_reads() || read_indexes_.has_waiting(); }
   /// Status::waiting_requests.

@@ -50,23 +50,45 @@ void Inquiry::hear(NodeId from, const HowFar& answer) {
 
 void Inquiry::notice(NodeId member) { speakers_.insert_or_assign(node_of(member), member); }
 
-std::vector<NodeId> Inquiry::awaited(const raft::Raft& raft) const {
-  const Reached own = how_far_is(raft);
+std::vector<raft::Configuration> Inquiry::configurations(const Reached& own) const {
   const raft::MembersSince* settled = &own.settled;
   for (const auto& [member, reached] : answers_)
     if (reached.settled.since > settled->since) settled = &reached.settled;
-  const NodeId self = raft.options().self;
-  std::vector<NodeId> awaited;
+  std::vector<raft::Configuration> found;
   const auto add = [&](const raft::MembersSince& members) {
     // Whom an older list names may have left since.
     if (members.since < settled->since) return;
-    std::ranges::copy_if(members.members.members(), std::back_inserter(awaited), [&](NodeId member) {
-      return member != self && members.members.is_voter(member) && !answers_.contains(member);
-    });
+    found.push_back(members.members);
   };
   add(*settled);
   add(own.newest);
   for (const auto& [member, reached] : answers_) add(reached.newest);
+  return found;
+}
+
+std::vector<NodeId> Inquiry::majority_of_copies(const raft::Raft& raft) const {
+  const auto is_copy = [&](NodeId member) {
+    const auto answer = answers_.find(member);
+    return member == raft.options().self || (answer != answers_.end() && answer->second.is_copy);
+  };
+  for (const raft::Configuration& members : configurations(how_far_is(raft))) {
+    for (const std::vector<NodeId>* voters : {&members.voters, &members.outgoing}) {
+      std::vector<NodeId> copies;
+      std::ranges::copy_if(*voters, std::back_inserter(copies), is_copy);
+      if (2 * copies.size() > voters->size()) return copies;
+    }
+  }
+  return {};
+}
+
+std::vector<NodeId> Inquiry::awaited(const raft::Raft& raft) const {
+  const Reached own = how_far_is(raft);
+  const NodeId self = raft.options().self;
+  std::vector<NodeId> awaited;
+  for (const raft::Configuration& members : configurations(own))
+    std::ranges::copy_if(members.members(), std::back_inserter(awaited), [&](NodeId member) {
+      return member != self && members.is_voter(member) && !answers_.contains(member);
+    });
   std::erase_if(awaited, [&](NodeId member) {
     const bool is_removed = !stored_nodes_.empty() &&
                             std::ranges::count(stored_nodes_, node_of(member)) == 0 &&

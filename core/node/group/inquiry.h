@@ -1,7 +1,8 @@
 #pragma once
 // A folder that may be an old copy was put back from a backup, or has moved. What its member has promised
 // since then nobody here knows; so it asks all the others how far they are, and is silent until they have
-// answered (core/raft/returning.cc).
+// answered (core/raft/returning.cc). A copy is no witness for another: if copies are a majority of the
+// voters, all that hold an acknowledged entry may be gone, so only an operator can let them go on.
 
 #include <cstdint>
 #include <map>
@@ -28,6 +29,8 @@ struct Reached {
   /// Who belongs to the group: for certain, and by the end of its log.
   raft::MembersSince settled;
   raft::MembersSince newest;
+  /// Its data directory is a copy that may still lack what it has promised.
+  bool is_copy = false;
 };
 
 struct HowFar {
@@ -43,8 +46,10 @@ bool asks_how_far(const FromPeer& input);
 
 /// Waits for this member's answer, and for others who belong to the group by then.
 struct FolderInQuestion {
-  /// None: all have answered, and it takes part again.
+  /// If both are empty, all have answered, and it takes part again.
   std::vector<NodeId> awaited;
+  /// These voters are copies and a majority, so it waits for ConfirmCopy.
+  std::vector<NodeId> copies{};
 };
 
 class Inquiry {
@@ -72,11 +77,17 @@ class Inquiry {
   /// Once for each time that those are asked: who is asked again, though it has answered. Whom it named may
   /// have lost its folder, and only a later answer says that it belongs to the group no more.
   std::vector<NodeId> to_ask_again();
+  /// For a member that is a copy, once all have answered: the copies, ascending, if they are a majority of
+  /// any voters that may have committed an entry. Otherwise it is empty.
+  std::vector<NodeId> majority_of_copies(const raft::Raft& raft) const;
   /// The latest term and the newest end of a log that anybody has told.
   Term term() const;
   raft::LogPosition last() const;
 
  private:
+  /// The newest configuration that is known to be committed, and all newer ones.
+  std::vector<raft::Configuration> configurations(const Reached& own) const;
+
   std::uint64_t life_;
   std::vector<NodeId> stored_nodes_;
   bool is_second_round_ = false;

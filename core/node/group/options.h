@@ -61,6 +61,8 @@ struct Options {
   /// The nodes that the host has stored as the cluster's. It forgets one only when its removal is committed,
   /// which the log cannot show after a restart. Empty: unknown.
   std::vector<NodeId> stored_nodes{};
+  /// With raft.may_be_old: the data directory is known to be a copy, so it is no witness for other copies.
+  bool is_copy = false;
   DiskLimits disk;
   /// After so many entries the members compare the digests of their states; 0: never.
   std::uint64_t digest_every = 1024;

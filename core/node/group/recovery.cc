@@ -1,5 +1,6 @@
 #include "core/node/group/recovery.h"
 
+#include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -14,7 +15,10 @@ void Recovery::on_peer_seen(NodeId peer, const StepContext& ctx) {
 void Recovery::on_message(const HowFar& message, NodeId from, StepContext& ctx) {
   if (!message.reached) {
     ctx.raft.forget(ctx.now.monotonic, from);
-    ctx.mail_to(from).emplace_back(Inquiry::answer_to(message, ctx.raft));
+    HowFar answer = Inquiry::answer_to(message, ctx.raft);
+    // A copy that has been confirmed is a witness only once it has the entries that it had lacked.
+    answer.reached->is_copy = is_copy_ && !ctx.raft.holds_its_promises();
+    ctx.mail_to(from).emplace_back(std::move(answer));
     return;
   }
   // A restored data directory may be any number of terms behind.
@@ -33,15 +37,23 @@ void Recovery::advance(Choices& choices, StepContext& ctx) {
     retry_at_ = now;
     awaited = inquiry_.awaited(ctx.raft);
   }
-  if (awaited != awaited_) ctx.effects.events.emplace_back(FolderInQuestion{awaited});
+  std::vector<NodeId> copies;
+  if (awaited.empty() && is_copy_) copies = inquiry_.majority_of_copies(ctx.raft);
+  PAWL_SOMETIMES("node.majority-of-copies-waits-for-the-operator", !copies.empty());
+  if (awaited != awaited_ || copies != copies_)
+    ctx.effects.events.emplace_back(FolderInQuestion{awaited, copies});
   awaited_ = awaited;
-  if (awaited.empty()) {
+  copies_ = copies;
+  if (awaited.empty() && copies.empty()) {
     PAWL_SOMETIMES("node.takes-part-again-with-an-old-folder");
     return ctx.raft.take_part(now, inquiry_.term(), inquiry_.last(), choices);
   }
   if (now < retry_at_) return;
   retry_at_ = now + ctx.options.raft.election_timeout;
   for (const NodeId member : inquiry_.to_ask(awaited)) ctx.mail_to(member).emplace_back(inquiry_.question());
+  // Another copy may catch up, or be confirmed by the operator.
+  for (const NodeId member : copies)
+    if (member != ctx.options.raft.self) ctx.mail_to(member).emplace_back(inquiry_.question());
   for (const NodeId member : inquiry_.to_ask_again()) ctx.mail_to(member).emplace_back(inquiry_.question());
 }
 

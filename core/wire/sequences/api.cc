@@ -23,7 +23,9 @@ ApiAsk ask_for_numbers(V1Request& request, std::int64_t count) {
   reserve.on_missing = machine::OnMissing::Create;
   machine::Transaction both;
   both.steps.emplace_back(machine::SequenceCreate{
-      reserve.name, {.initial = request.initial(), .follows_clock = request.follows_clock()}});
+      .name = reserve.name,
+      .parameters = {.initial = request.initial(), .follows_clock = request.follows_clock()},
+      .is_expirable = true});
   both.steps.emplace_back(std::move(reserve));
   return ask_of(request, std::move(both));
 }
@@ -45,6 +47,7 @@ void write_sequence(const machine::Sequence& from, v1::Sequence& to) {
   to.set_revision(from.revision);
   to.set_incarnation(from.incarnation);
   to.set_follows_clock(from.parameters.follows_clock);
+  if (from.parameters.is_permanent) to.set_permanent(true);
 }
 
 }  // namespace
@@ -57,6 +60,7 @@ ApiAsk read_call(v1::CreateRequest&& request) {
   if (request.has_max()) create.parameters.max = request.max();
   create.parameters.cycle = request.cycle();
   create.parameters.follows_clock = request.follows_clock();
+  create.is_expirable = request.expirable();
   return ask_of(request, std::move(create));
 }
 
@@ -79,6 +83,7 @@ ApiAsk read_call(v1::AlterRequest&& request) {
   if (request.has_min()) alter.min = request.min();
   if (request.has_max()) alter.max = request.max();
   if (request.has_cycle()) alter.cycle = request.cycle();
+  alter.rewind = request.rewind();
   return ask_of(request, std::move(alter));
 }
 
@@ -98,6 +103,7 @@ void write_request(const machine::SequenceCreate& from, v1::CreateRequest& to) {
   if (from.parameters.max) to.set_max(*from.parameters.max);
   to.set_cycle(from.parameters.cycle);
   to.set_follows_clock(from.parameters.follows_clock);
+  to.set_expirable(from.is_expirable);
 }
 
 void write_request(const machine::SequenceReserve& from, v1::NextRequest& to) {
@@ -120,6 +126,7 @@ void write_request(const machine::SequenceAlter& from, v1::AlterRequest& to) {
   if (from.min) to.set_min(*from.min);
   if (from.max) to.set_max(*from.max);
   if (from.cycle) to.set_cycle(*from.cycle);
+  to.set_rewind(from.rewind);
 }
 
 void write_request(const machine::SequenceGet& from, v1::GetRequest& to) { to.set_name(from.name); }
@@ -186,7 +193,8 @@ machine::Sequence read_sequence(const v1::Sequence& from) {
                                             .min = std::nullopt,
                                             .max = std::nullopt,
                                             .cycle = from.cycle(),
-                                            .follows_clock = from.follows_clock()},
+                                            .follows_clock = from.follows_clock(),
+                                            .is_permanent = from.permanent()},
                              .current = from.current(),
                              .revision = from.revision(),
                              .incarnation = from.incarnation()};

@@ -11,6 +11,13 @@ void write_parameters(const machine::SequenceParameters& from, proto::SequencePa
   if (from.max) to.set_max(*from.max);
   to.set_cycle(from.cycle);
   to.set_follows_clock(from.follows_clock);
+  to.set_is_permanent(from.is_permanent);
+  if (from.last_issued) to.set_last_issued(*from.last_issued);
+}
+
+void write_parameters(const machine::SequenceCreate& from, proto::SequenceParameters& to) {
+  write_parameters(from.parameters, to);
+  to.set_is_expirable(from.is_expirable);
 }
 
 machine::SequenceParameters read_parameters(const proto::SequenceParameters& from) {
@@ -19,7 +26,9 @@ machine::SequenceParameters read_parameters(const proto::SequenceParameters& fro
                                          .min = std::nullopt,
                                          .max = std::nullopt,
                                          .cycle = from.cycle(),
-                                         .follows_clock = from.follows_clock()};
+                                         .follows_clock = from.follows_clock(),
+                                         .is_permanent = from.is_permanent()};
+  if (from.has_last_issued()) parameters.last_issued = from.last_issued();
   if (from.has_min()) parameters.min = from.min();
   if (from.has_max()) parameters.max = from.max();
   return parameters;
@@ -66,6 +75,7 @@ void write_alter(const machine::SequenceAlter& from, proto::SequenceAlter& to) {
   if (from.min) to.set_min(*from.min);
   if (from.max) to.set_max(*from.max);
   if (from.cycle) to.set_cycle(*from.cycle);
+  to.set_rewind(from.rewind);
 }
 
 machine::SequenceAlter read_alter(const proto::SequenceAlter& from) {
@@ -75,18 +85,20 @@ machine::SequenceAlter read_alter(const proto::SequenceAlter& from) {
   if (from.has_min()) alter.min = from.min();
   if (from.has_max()) alter.max = from.max();
   if (from.has_cycle()) alter.cycle = from.cycle();
+  alter.rewind = from.rewind();
   return alter;
 }
 
 void write_create(const machine::SequenceCreate& from, proto::SequenceCreate& to) {
   to.set_name(from.name);
-  write_parameters(from.parameters, *to.mutable_parameters());
+  write_parameters(from, *to.mutable_parameters());
 }
 
 std::expected<machine::SequenceCreate, WireError> read_create(proto::SequenceCreate& from) {
   if (!from.has_parameters()) return wrong("SequenceCreate.parameters is missing");
   return machine::SequenceCreate{.name = std::move(*from.mutable_name()),
-                                 .parameters = read_parameters(from.parameters())};
+                                 .parameters = read_parameters(from.parameters()),
+                                 .is_expirable = from.parameters().is_expirable()};
 }
 
 void write_reserve(const machine::SequenceReserve& from, proto::SequenceReserve& to) {

@@ -11,6 +11,7 @@
 namespace pawl::wire {
 
 void write_parameters(const machine::SequenceParameters& from, proto::SequenceParameters& to);
+void write_parameters(const machine::SequenceCreate& from, proto::SequenceParameters& to);
 machine::SequenceParameters read_parameters(const proto::SequenceParameters& from);
 
 void write_sequence(const machine::Sequence& from, proto::Sequence& to);

@@ -13,15 +13,16 @@ internal sealed class Connection : IDisposable
     private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     private readonly Protocol protocol;
+    private readonly LatestMark mark;
     private readonly HttpMessageInvoker http;
     private readonly CancellationTokenSource disposed = new();
     private readonly Task probe;
 
     /// <summary>With needsProbe, all requests wait for one test, so that their number does not matter.</summary>
     public Connection(Node node, Protocol protocol, SslClientAuthenticationOptions tls,
-        PawlClientOptions options, bool needsProbe)
+        PawlClientOptions options, LatestMark mark, bool needsProbe)
     {
-        (Node, this.protocol) = (node, protocol);
+        (Node, this.protocol, this.mark) = (node, protocol, mark);
         http = new(new SocketsHttpHandler
         {
             SslOptions = tls,
@@ -77,7 +78,10 @@ internal sealed class Connection : IDisposable
             message.Content = new ObservedContent(request.Body, onSend);
         message.Headers.Authorization = login;
         speaking.AddHeaders(message);
-        return await http.SendAsync(message, cancel).ConfigureAwait(false);
+        mark.AddTo(message);
+        var response = await http.SendAsync(message, cancel).ConfigureAwait(false);
+        mark.Observe(response);
+        return response;
     }
 
     private async ValueTask<Stream> ConnectToAddress(SocketsHttpConnectionContext context, CancellationToken cancel)

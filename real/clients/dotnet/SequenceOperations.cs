@@ -1,6 +1,6 @@
 namespace Pawl.Client;
 
-/// <summary>Creates a sequence. Creating it again with equal parameters changes nothing.</summary>
+/// <summary>Creates a sequence. Creating it again with equal parameters succeeds.</summary>
 public sealed record CreateSequence(string Name)
     : PawlOperation<PawlSequenceResult>("create_sequence", new("PUT", "sequences/{name}", "Sequencer/Create"))
 {
@@ -21,6 +21,9 @@ public sealed record CreateSequence(string Name)
 
     /// <summary>Creates a timestamp sequence, which takes no other parameters.</summary>
     public bool FollowsClock { get; init; }
+
+    /// <summary>Lets the sequence get a time to live.</summary>
+    public bool Expirable { get; init; }
 }
 
 /// <summary>Allocates consecutive values of a sequence.</summary>
@@ -53,6 +56,9 @@ public sealed record AlterSequence(string Name)
 
     /// <summary>Wraps around after the last value.</summary>
     public bool? Cycle { get; init; }
+
+    /// <summary>Allows a change after which values can repeat.</summary>
+    public bool Rewind { get; init; }
 }
 
 /// <summary>Deletes a sequence.</summary>

@@ -34,7 +34,7 @@ internal sealed class TransactionToken(Func<string, object, Task<StepsReply>> ca
 
     private async Task<StepsReply> Send(object steps)
     {
-        if (parts.Count == 0) return await SendFirst(steps).ConfigureAwait(false);
+        if (parts.Count == 0) return await call("Execute", new { begin = true, steps }).ConfigureAwait(false);
         if (!string.IsNullOrEmpty(position))
         {
             var request = new { position, transaction = string.Concat(parts.TakeLast(overlap)), steps };
@@ -44,19 +44,5 @@ internal sealed class TransactionToken(Func<string, object, Task<StepsReply>> ca
             overlap++;
         }
         return await call("Execute", new { transaction = Whole, steps }).ConfigureAwait(false);
-    }
-
-    private async Task<StepsReply> SendFirst(object steps)
-    {
-        try
-        {
-            return await call("Execute", new { begin = true, steps }).ConfigureAwait(false);
-        }
-        catch (PawlException error) when (error.Code == PawlErrorCode.InvalidArgument)
-        {
-            // A node of release 0.4.0 needs a call to begin.
-            var transaction = await Begin().ConfigureAwait(false);
-            return await call("Execute", new { transaction, steps }).ConfigureAwait(false);
-        }
     }
 }

@@ -9,6 +9,7 @@ internal sealed class Transport : IDisposable
     private readonly object gate = new();
     private readonly PawlClientOptions options;
     private readonly Reporter reporter;
+    private readonly LatestMark mark = new();
     private readonly HostName[] names;
     private readonly Lazy<Task> firstLookup;
     private Node[] nodes;
@@ -131,7 +132,7 @@ internal sealed class Transport : IDisposable
     private Connection Connect()
     {
         Reload();
-        return current.Connection = new(current, Protocol, credentials.Tls, options, Failure is not null);
+        return current.Connection = new(current, Protocol, credentials.Tls, options, mark, Failure is not null);
     }
 
     private static void Disconnect(Node node)

@@ -77,8 +77,10 @@ func send(ctx context.Context, t *target, request wireRequest) (*http.Response, 
 	if t.authorization != "" {
 		message.Header.Set("Authorization", t.authorization)
 	}
+	t.mark.addTo(message.Header)
 	response, err := t.transport.RoundTrip(message)
 	if err == nil {
+		t.mark.observe(response.Header)
 		return response, nil
 	}
 	return nil, otherPortOr(err.Error(), networkError(err))

@@ -12,6 +12,7 @@ import (
 type endpoints struct {
 	config   *Config
 	reporter stateReporter
+	mark     latestMark
 
 	open        context.Context // Ends lookups.
 	endOpen     context.CancelFunc
@@ -35,6 +36,7 @@ type endpoints struct {
 // target is the destination of one attempt.
 type target struct {
 	credentials
+	mark       *latestMark
 	node       *node
 	url        string
 	transport  *http.Transport
@@ -143,6 +145,7 @@ func (e *endpoints) tryPick(timeout time.Duration) (t *target, pause time.Durati
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	t = &target{node: e.current, url: e.current.endpoint.url, generation: e.generation, deadline: time.Now().Add(timeout)}
+	t.mark = &e.mark
 	if !e.responding {
 		// A call with a short timeout, such as a renewal, does not wait for a probe that may take longer.
 		if pause = time.Until(e.reconnectAt); pause > 0 || e.probe != nil && !e.probe.deadline.After(t.deadline) {

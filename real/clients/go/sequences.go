@@ -31,6 +31,7 @@ type CreateSequenceOp struct {
 	Min, Max     *int64 // Inclusive.
 	Cycle        bool
 	FollowsClock bool // Makes a sequence of timestamps, which takes no other parameters.
+	Expirable    bool // Lets the sequence get a time to live.
 }
 
 // NextOp allocates one value.
@@ -64,6 +65,7 @@ type AlterSequenceOp struct {
 	Increment *int64
 	Min, Max  *int64
 	Cycle     *bool
+	Rewind    bool // Allows a change after which values can repeat.
 }
 
 // DeleteSequenceOp deletes a sequence.

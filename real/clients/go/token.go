@@ -2,7 +2,6 @@ package pawl
 
 import (
 	"context"
-	"errors"
 	"strings"
 )
 
@@ -56,16 +55,7 @@ func (t *txToken) send(ctx context.Context, steps []wireMessage) (executeReply, 
 		return reply, err
 	}
 	if len(t.parts) == 0 {
-		reply, err := post(wireMessage{"begin": true})
-		if !errors.Is(err, ErrInvalidArgument) {
-			return reply, err
-		}
-		// A node of release 0.4.0 needs a call to begin.
-		token, err := t.client.begin(ctx, "")
-		if err != nil {
-			return reply, err
-		}
-		return post(wireMessage{"transaction": token})
+		return post(wireMessage{"begin": true})
 	}
 	if position := t.position; position != "" {
 		t.position = ""

@@ -23,6 +23,8 @@ clusterDomain: cluster.local
 tls:
   # A secret with ca.crt, tls.crt and tls.key; see containers.md. Defaults to RELEASE-tls, or with `insecure` to no TLS.
   secretName: ""
+# With TLS, only this user's client certificate can run `pawl init`, and so become the first administrator.
+initUser: admin
 # Serves plain text, and clients without a certificate while access control is off: for a trusted network or a service mesh.
 insecure: false
 

@@ -127,7 +127,8 @@ bool Context::permits(auth::Right right, const store::KeyRange& range) const {
   store::Selection names{.space = kSpace, .start = range.start, .end = range.end};
   if (range.end == range.start + '\0') names = {.space = kSpace, .key = range.start};
   const auth::Denial denial = auth::decide(user.get(), right, names);
-  if (denial) backend.gateway.access().audit().denial(*denial);
+  if (denial)
+    backend.gateway.access().audit().denial(*denial, call == nullptr ? "" : call->metadata().client_address);
   return !denial;
 }
 

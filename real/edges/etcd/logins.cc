@@ -101,7 +101,8 @@ Task<Status> resolve_login(Context& context) {
     identity = co_await completion.get();
   }
   if (!identity) {
-    access.audit().denial(identity.error());
+    access.audit().denial(identity.error(),
+                          context.call == nullptr ? "" : context.call->metadata().client_address);
     co_return status_of(identity.error());
   }
   context.user = *identity;

@@ -96,6 +96,8 @@ void Server::serve(std::shared_ptr<http::Exchange> exchange) {
   if (found == handlers_.end())
     return http::finish_grpc(*exchange,
                              {http::GrpcCode::Unimplemented, "pawl: this node has no such method"});
+  if (const auto refusal = http::exchange_marks(*exchange, *gateway_))
+    return http::finish_grpc(*exchange, status_of(*refusal));
   server_.port().run(dispatch(std::move(exchange), found->second));
 }
 

@@ -1,5 +1,6 @@
 #include "real/edges/http/api_calls.h"
 
+#include "core/identity/succession.h"
 #include "real/base/clock.h"
 
 namespace pawl::real::http {
@@ -52,6 +53,16 @@ api::CallContext call_context(const Exchange& exchange) {
   return {.certificate_name = exchange.identity.common_name,
           .authorization = std::string(exchange.request.header("authorization").value_or("")),
           .client_address = exchange.identity.address};
+}
+
+std::optional<Error> exchange_marks(Exchange& exchange, const api::Gateway& gateway) {
+  if (const Edge* edge = gateway.edge()) exchange.mark = edge->mark();
+  if (!identity::is_later_mark(exchange.request.header(kMarkHeader).value_or(""), exchange.mark))
+    return std::nullopt;
+  return Error{
+      ErrorCode::NotLeader,
+      "this cluster has been replaced: the client has been served by one that was restored from it, so "
+      "numbers would repeat here; use that cluster"};
 }
 
 Task<auth::Denial> require_login(Exchange& exchange, api::Gateway& gateway, api::CallContext& context) {

@@ -8,6 +8,10 @@ namespace pawl::real::http {
 
 api::CallContext call_context(const Exchange& exchange);
 
+/// Gives the response the cluster's mark. Returns the refusal if the client has seen a successor of the
+/// cluster.
+std::optional<Error> exchange_marks(Exchange& exchange, const api::Gateway& gateway);
+
 /// Call it before parsing a request that is costly to parse. It only keeps strangers from the parser: the
 /// method checks the caller's rights.
 Task<auth::Denial> require_login(Exchange& exchange, api::Gateway& gateway, api::CallContext& context);

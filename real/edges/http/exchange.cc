@@ -211,6 +211,7 @@ Fields Exchange::response_headers() const {
   }
   if (head_->status != 304) fields.emplace_back("Content-Type", head_->content_type);
   fields.insert(fields.end(), head_->headers.begin(), head_->headers.end());
+  if (!mark.empty()) fields.emplace_back(kMarkHeader, mark);
   if (has_known_length_ && head_->status != 304)
     fields.emplace_back("Content-Length", std::to_string(output_.size()));
   return fields;

@@ -10,6 +10,9 @@
 
 namespace pawl::real::http {
 
+/// See core/identity/succession.h.
+inline constexpr const char* kMarkHeader = "pawl-mark";
+
 class InputBuffer {
  public:
   explicit InputBuffer(Budget& budget) : memory_(budget) {}
@@ -124,6 +127,8 @@ class Exchange {
   const tls::Identity identity;
   HttpRequest request;
   InputBuffer input;
+  /// The cluster's mark, for the header of any response; empty for none.
+  std::string mark;
   /// Notified when input arrives, output leaves, the port retires or the exchange closes.
   Signal changed;
   /// When the wait for the rest of the request began.

@@ -164,14 +164,18 @@ void add_head(std::string& text, std::string_view name, std::string_view type, s
   text += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name, help, name, type);
 }
 
-void add_answers(std::string& text, const Meter& meter) {
+void add_answers(std::string& text, const NodeStatus& status, const Meter& meter) {
   constexpr std::string_view kName = "pawl_answers_total";
   add_head(text, kName, "counter",
            "Number of responses to this node's clients, by outcome (done or an error code).");
   text += fmt::format("{}{{outcome=\"done\"}} {}\n", kName, meter.done());
   for (int i = 0; i < kErrorCodeCount; ++i) {
     const auto code = static_cast<ErrorCode>(i);
-    text += fmt::format("{}{{outcome=\"{}\"}} {}\n", kName, name(code), meter.refused(code));
+    // Access control refuses a request before the meter sees it.
+    const std::uint64_t denied = code == ErrorCode::Unauthenticated    ? status.refused_logins
+                                 : code == ErrorCode::PermissionDenied ? status.denied_requests
+                                                                       : 0;
+    text += fmt::format("{}{{outcome=\"{}\"}} {}\n", kName, name(code), meter.refused(code) + denied);
   }
 }
 
@@ -292,7 +296,7 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
     text += fmt::format("{} {}\n", figure.name, figure.value(status, meter));
   }
   add_asks(text, meter);
-  add_answers(text, meter);
+  add_answers(text, status, meter);
   add_members(text, status);
   add_cluster_name(text, status);
   add_suspensions(text, status);

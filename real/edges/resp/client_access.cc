@@ -108,7 +108,7 @@ auth::Denial ClientAccess::authorize(node::Ask& ask) {
   // Redis commands reach only the spaces of databases, so the policy's own needs no protection here.
   if (is_open()) return std::nullopt;
   refresh();
-  return is_current_ ? access_->authorize(identity_, ask) : auth::policy_not_current();
+  return is_current_ ? access_->authorize(identity_, ask, caller_->address) : auth::policy_not_current();
 }
 
 std::function<void(std::optional<auth::Identity>)> ClientAccess::resumer() {
@@ -132,7 +132,7 @@ bool ClientAccess::waits_for_policy() {
 
 ClientAccess::Admission ClientAccess::refuse(const Error& error) {
   if (!is_current_) return {.must_wait = waits_for_policy(), .refusal = kPolicyLoading};
-  access_->audit().denial(error);
+  access_->audit().denial(error, caller_->address);
   return {.refusal = error.code == ErrorCode::Unauthenticated ? "NOAUTH Authentication required."
                                                               : "NOPERM " + error.detail};
 }
@@ -180,7 +180,7 @@ ClientAccess::Admission ClientAccess::conclude_login(std::string_view user) {
   }
   if (is_open() || (user == "default" && !access_->policy()->is_enabled)) return log_in_without_users(user);
   if (!access_->is_current()) return {.refusal = kPolicyLoading};
-  access_->audit().denial(verdict.error());
+  access_->audit().denial(verdict.error(), caller_->address);
   return {.refusal = verdict.error().code == ErrorCode::Overloaded ? "OVERLOADED " + verdict.error().detail
                                                                    : kWrongPassword};
 }

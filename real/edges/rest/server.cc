@@ -109,6 +109,10 @@ const std::string& RestPort::event_text(const api::StreamReplyPtr& reply, Encodi
 Task<bool> RestPort::serve_route(std::shared_ptr<http::Exchange> exchange, const Route& route) {
   const bool has_body = co_await exchange->read_body(body_limit(route));
   if (!has_body) co_return false;
+  if (const auto refusal = http::exchange_marks(*exchange, gateway_)) {
+    exchange->respond(error_response({*refusal, {}}));
+    co_return false;
+  }
   std::string body = exchange->input.take();
   Reservation request_memory(exchange->port.buffers.requests);
   request_memory.set(body.size());

@@ -56,7 +56,10 @@ class Variations {
   void vary(machine::SequenceParameters& it) {
     each(it.initial, it.increment, it.min, it.max, it.cycle, it.follows_clock);
   }
-  void vary(machine::Sequence& it) { each(it.name, it.parameters, it.current, it.revision, it.incarnation); }
+  void vary(machine::Sequence& it) {
+    each(it.name, it.parameters, it.parameters.is_permanent, it.parameters.last_issued, it.current,
+         it.revision, it.incarnation);
+  }
   void vary(machine::Guard& it) { each(it.lock, it.token); }
   void vary(machine::Lock& it) {
     each(it.name, it.owner, it.token, it.lease, it.ends, it.holders_max, it.session);

@@ -34,6 +34,7 @@ std::string any_name(PawlSession& me, std::uint64_t root) {
 
 machine::SequenceAlter any_alter(PawlSession& me, std::uint64_t root) {
   machine::SequenceAlter alter{.name = any_name(me, root)};
+  alter.rewind = !me.choices().chance("client.forgets_rewind", 400'000);
   switch (me.choices().choose("client.alter", 7)) {
     case 0: alter.restart = 1; break;
     case 1: alter.max = 1'000; break;

@@ -21,6 +21,7 @@
 #include "core/wire/entry.h"
 #include "core/wire/request_page.h"
 #include "sim/pawl/restore/checks.h"
+#include "sim/pawl/restore/copies.h"
 #include "sim/pawl/restore/meetings.h"
 #include "sim/pawl/restore/old_cluster.h"
 #include "sim/pawl/restore/regroup_check.h"
@@ -346,6 +347,8 @@ class Disasters {
     if (!node->await_all_voters()) report("the other nodes of the restored cluster do not join it");
     report(check_return_of_source(me_));
     if (chance("restore.beside_a_cluster", 30)) report(check_restore_beside_a_cluster(me_.choices()));
+    if (chance("restore.at_another_site", 20)) report(check_second_site(me_.choices()));
+    if (chance("restore.puts_back_copies", 20)) report(check_copies(me_.choices()));
     if (chance("restore.grows", 10)) report(check_growth_of_a_restore(me_.choices()));
     if (chance("restore.wipes_founders", 10)) report(check_wiped_founders(me_.choices()));
     return is_replaced ? nullptr : std::move(node);

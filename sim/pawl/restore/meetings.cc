@@ -32,6 +32,10 @@ struct MeetingCluster {
   std::string source{};
   /// Where it runs.
   std::set<std::uint64_t> machines{};
+  /// At a second site, node n runs on machine n + offset.
+  std::uint64_t offset = 0;
+  /// Only the first of `machines` starts with it, as after a restore.
+  identity::Succession succession{};
 
   birth::Record record() const {
     birth::Record record;
@@ -45,7 +49,7 @@ struct MeetingCluster {
   AddressBook addresses(std::uint64_t count) const {
     AddressBook book;
     for (std::uint64_t node = 1; node <= count; ++node)
-      book[{node}] = Neighbourhood::address_of(node, spelling);
+      book[{node}] = Neighbourhood::address_of(node + offset, spelling);
     return book;
   }
 
@@ -59,7 +63,8 @@ struct MeetingCluster {
   }
 
   void start_in(Neighbourhood& neighbourhood) const {
-    for (const std::uint64_t node : machines) {
+    for (const std::uint64_t machine : machines) {
+      const std::uint64_t node = machine - offset;
       identity::KnownCluster known;
       known.self = {NodeId{node}, number};
       known.record = record();
@@ -67,7 +72,8 @@ struct MeetingCluster {
       known.named_at = LogIndex{1};
       known.addresses = addresses(nodes);
       known.source = source;
-      neighbourhood.start(node, {.known = std::move(known), .members = members()});
+      if (machine == *machines.begin()) known.succession = succession;
+      neighbourhood.start(machine, {.known = std::move(known), .members = members()});
     }
   }
   void stop_in(Neighbourhood& neighbourhood) const {
@@ -90,7 +96,7 @@ struct MeetingCluster {
 
   bool has_majority(const auto& counts) const {
     const auto count =
-        std::ranges::count_if(machines, [&](std::uint64_t it) { return votes(it) && counts(it); });
+        std::ranges::count_if(machines, [&](std::uint64_t it) { return votes(it - offset) && counts(it); });
     return std::cmp_greater(2 * count, only_voter == 0 ? nodes : 1);
   }
   bool could_serve() const {
@@ -215,7 +221,130 @@ std::string check_yielding_lasts(const MeetingCluster& left, const MeetingCluste
                                                              : "a forced order does not end the yielding";
 }
 
+/// Two sites of three machines each, of which the second has a cluster that was restored from the first.
+class TwoSites {
+ public:
+  TwoSites(Choices& choices, identity::Succession::Stage stage) : choices_(choices), neighbourhood_(choices) {
+    old_.spelling = choices.choose("restore.spelling", Neighbourhood::kSpellings);
+    old_.start_in(neighbourhood_);
+    settle();
+    // The clock of the restore may be anywhere.
+    const WallTime now = WallTime{} + seconds(choices.chance("restore.clock_is_at_zero", 300'000) ? 0 : 1000);
+    restored_ = restored_from(old_, 2, now, stage);
+  }
+
+  std::string check_drill() {
+    restored_.start_in(neighbourhood_);
+    settle();
+    if (take_over(restored_, true)) return "a drill takes over";
+    settle();
+    if (!old_.serves_in(neighbourhood_)) return "a drill stops its source";
+    return refuses_clients_of(old_, restored_) ? "a cluster refuses the clients of a drill" : "";
+  }
+
+  std::string check_failover() {
+    restored_.start_in(neighbourhood_);
+    settle();
+    if (take_over(restored_, false)) return "a takeover needs no force although the old cluster serves";
+    if (!old_.serves_in(neighbourhood_)) return "a refused takeover stops the old cluster";
+    if (!refuses_clients_of(old_, restored_)) return "a replaced cluster serves a client of its successor";
+    if (refuses_clients_of(restored_, old_)) return "a restored cluster refuses a client of its source";
+    const bool loses_power = choices_.chance("restore.site_loses_power", 700'000);
+    if (loses_power) set_state(old_, Neighbourhood::State::Isolated);
+    if (!take_over(restored_, !loses_power)) return "a takeover is refused without a reason";
+    settle();
+    if (loses_power && !awaits_takeover(restored_)) return "an old node counts as told although it is silent";
+    restart_some(restored_.machines, neighbourhood_, choices_);
+    // Any one member of the successor is enough.
+    if (choices_.chance("restore.successor_loses_a_node", 300'000))
+      neighbourhood_.set_state(*restored_.machines.begin(), Neighbourhood::State::Isolated);
+    for (const std::uint64_t machine : old_.machines) neighbourhood_.restart(machine);
+    settle();
+    if (serves_anywhere(old_)) return "a node of a replaced cluster serves after it has returned";
+    set_state(restored_, Neighbourhood::State::Running);
+    settle();
+    if (awaits_takeover(restored_)) return "the successor does not learn that the old nodes have yielded";
+    if (!restored_.serves_in(neighbourhood_)) return "a takeover stops the successor";
+    return choices_.chance("restore.fails_back", 500'000)
+               ? check_failback()
+               : check_yielding_lasts(old_, restored_, neighbourhood_, choices_);
+  }
+
+ private:
+  /// The result is at the other site.
+  MeetingCluster restored_from(const MeetingCluster& source, std::uint64_t number, WallTime now,
+                               identity::Succession::Stage stage) const {
+    const std::uint64_t offset = source.offset == 0 ? 3 : 0;
+    const identity::KnownCluster& known = neighbourhood_.at(*source.machines.rbegin())->membership().known();
+    return {.number = number,
+            .nodes = 3,
+            .founders = 3,
+            .spelling = source.spelling,
+            .source = source.name(),
+            .machines = {offset + 1, offset + 2, offset + 3},
+            .offset = offset,
+            .succession = identity::succeed(identity::ancestry_of(known), now, stage)};
+  }
+
+  /// The clock of this restore is behind that of the first.
+  std::string check_failback() {
+    const MeetingCluster back =
+        restored_from(restored_, 3, WallTime{}, identity::Succession::Stage::Restored);
+    back.start_in(neighbourhood_);
+    settle();
+    if (!back.serves_in(neighbourhood_)) return "a takeover stops a later restore at the old addresses";
+    if (!refuses_clients_of(restored_, back)) return "a replaced cluster serves a client of its successor";
+    if (!take_over(back, true)) return "a takeover is refused without a reason";
+    settle();
+    return serves_anywhere(restored_) ? "a restored cluster does not yield to its own successor" : "";
+  }
+
+  /// As `pawl takeover` does, the operator repeats the order while the node asks the old ones.
+  bool take_over(const MeetingCluster& cluster, bool is_forced) {
+    const std::uint64_t machine = *cluster.machines.begin() + choices_.choose("restore.takeover_at", 3);
+    while (true) {
+      const auto taken = neighbourhood_.take_over(machine, {.is_forced = is_forced});
+      if (taken || taken.error().why != identity::TakeoverRefusal::Why::Asking) return taken.has_value();
+      neighbourhood_.run(milliseconds(500), finds_nothing);
+    }
+  }
+
+  /// Whether every node of `asked` refuses a client that any node of `seen` has served.
+  bool refuses_clients_of(const MeetingCluster& asked, const MeetingCluster& seen) {
+    const std::uint64_t machine = *seen.machines.begin() + choices_.choose("restore.client_at", 3);
+    const std::string mark = neighbourhood_.at(machine)->mark();
+    return std::ranges::all_of(asked.machines, [&](std::uint64_t it) {
+      return identity::is_later_mark(mark, neighbourhood_.at(it)->mark());
+    });
+  }
+
+  bool serves_anywhere(const MeetingCluster& cluster) const {
+    return std::ranges::any_of(cluster.machines,
+                               [&](std::uint64_t it) { return !neighbourhood_.at(it)->yields(); });
+  }
+  bool awaits_takeover(const MeetingCluster& cluster) const {
+    return std::ranges::any_of(cluster.machines, [&](std::uint64_t it) {
+      return neighbourhood_.at(it)->membership().known().succession.awaits_takeover();
+    });
+  }
+  void set_state(const MeetingCluster& cluster, Neighbourhood::State state) {
+    for (const std::uint64_t machine : cluster.machines) neighbourhood_.set_state(machine, state);
+  }
+  void settle() { neighbourhood_.run(kMeetingIsHeard, finds_nothing); }
+
+  Choices& choices_;
+  Neighbourhood neighbourhood_;
+  MeetingCluster old_{.number = 1, .nodes = 3, .founders = 3, .machines = {1, 2, 3}};
+  MeetingCluster restored_;
+};
+
 }  // namespace
+
+std::string check_second_site(Choices& choices) {
+  using Stage = identity::Succession::Stage;
+  if (choices.chance("restore.is_a_drill", 150'000)) return TwoSites(choices, Stage::Drill).check_drill();
+  return TwoSites(choices, Stage::Restored).check_failover();
+}
 
 std::string check_wiped_founders(Choices& choices) {
   const std::uint64_t count = 1 + choices.choose("restore.founders", 3);

@@ -21,4 +21,9 @@ std::string check_growth_of_a_restore(Choices& choices);
 /// stopped. A node that has yielded waits for the operator even if the other cluster falls silent.
 std::string check_restore_beside_a_cluster(Choices& choices);
 
+/// A site loses its power, a backup is restored at another, and the power returns. A takeover is refused
+/// while the old cluster serves, and otherwise stops it for good. A client that the successor has served is
+/// refused by the old cluster at once. A drill does neither, and failing back is another restore.
+std::string check_second_site(Choices& choices);
+
 }  // namespace pawl::sim

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <set>
 #include <utility>
 
 namespace pawl::sim {
@@ -13,6 +14,10 @@ constexpr std::array<const char*, Neighbourhood::kSpellings> kHostPrefixes{"10.0
 
 /// Machines have one digit.
 std::uint64_t machine_named(const std::string& host) { return static_cast<std::uint64_t>(host.back() - '0'); }
+
+std::uint64_t machine_called(const identity::TakeoverLink& link) {
+  return machine_named(parse_address(link.to).value().host);
+}
 
 std::string number_of_machine(std::uint64_t machine) { return Neighbourhood::address_of(machine, 0).host; }
 
@@ -53,7 +58,15 @@ bool Neighbourhood::initialize(std::uint64_t machine, bool is_forced, const std:
   return processes_.at(machine).others.initialize(is_forced, admin).has_value();
 }
 
+std::expected<void, identity::TakeoverRefusal> Neighbourhood::take_over(
+    std::uint64_t machine, const identity::TakeoverOrder& order) {
+  return processes_.at(machine).others.take_over(order, Instant{} + now_);
+}
+
 void Neighbourhood::disconnect(std::uint64_t machine) {
+  for (auto& [other, process] : processes_)
+    for (auto& [purpose, link] : process.takeover_links)
+      if (other == machine || machine_called(purpose) == machine) close(machine_called(purpose), link);
   for (auto& [target, link] : processes_.at(machine).links) close(target, link);
   for (auto& [other, process] : processes_)
     if (const auto link = process.links.find(machine); link != process.links.end())
@@ -71,6 +84,7 @@ std::string Neighbourhood::run(Duration duration, const std::function<std::strin
     for (auto& [machine, process] : processes_) {
       if (process.others.refusal() || process.state != State::Running) continue;
       for (const auto& [node, address] : process.others.links()) call(machine, process, node, address);
+      call_for_takeover(machine, process);
     }
     for (auto& [machine, process] : processes_) {
       if (process.others.refusal() || process.state == State::Paused) continue;
@@ -86,20 +100,44 @@ std::string Neighbourhood::run(Duration duration, const std::function<std::strin
 
 void Neighbourhood::call(std::uint64_t machine, Process& process, NodeId node, const Address& address) {
   const std::uint64_t target = machine_named(address.host);
-  const auto [found, is_new] = process.links.try_emplace(target);
-  Link& link = found->second;
-  if (is_new) {
+  Link& link = process.links[target];
+  if (!is_due(link)) return;
+  // Every other machine without a process is switched off, and stays silent.
+  if (at(target) == nullptr) return target % 2 == 0 ? process.others.refused_at(node) : void();
+  if (processes_.at(target).state == State::Running)
+    greet(machine, target, link, process.others.greeting_to(node));
+}
+
+void Neighbourhood::call_for_takeover(std::uint64_t machine, Process& process) {
+  const std::set<identity::TakeoverLink> wanted = process.others.takeover_links();
+  for (auto& [purpose, link] : process.takeover_links)
+    if (!wanted.contains(purpose)) close(machine_called(purpose), link);
+  std::erase_if(process.takeover_links, [&](const auto& it) { return !wanted.contains(it.first); });
+  for (const identity::TakeoverLink& purpose : wanted) {
+    const std::uint64_t target = machine_called(purpose);
+    Link& link = process.takeover_links[purpose];
+    if (!is_due(link) || at(target) == nullptr || processes_.at(target).state == State::Isolated) continue;
+    // The machine of a paused process still accepts connections.
+    process.others.connected(purpose);
+    if (processes_.at(target).state == State::Running)
+      greet(machine, target, link, process.others.greeting_on(purpose));
+  }
+}
+
+bool Neighbourhood::is_due(Link& link) {
+  if (link.pause == Duration{}) {
     const Duration longest = identity::kReconnectPauseMax + identity::kConnectTimeMax;
     const auto steps = static_cast<std::uint64_t>(longest.ns / kNeighbourStep.ns);
     link.pause = kNeighbourStep * static_cast<std::int64_t>(1 + choices_->choose("restore.pause", steps));
   }
-  const bool is_open = link.connection != identity::Connection{};
-  if (!is_open && now_ < link.next_attempt) return;
+  if (link.connection == identity::Connection{} && now_ < link.next_attempt) return false;
   link.next_attempt = now_ + link.pause;
-  // Every other machine without a process is switched off, and stays silent.
-  if (at(target) == nullptr) return target % 2 == 0 ? process.others.refused_at(node) : void();
-  if (processes_.at(target).state != State::Running) return;
-  const wire::Greeting greeting = process.others.greeting_to(node);
+  return true;
+}
+
+void Neighbourhood::greet(std::uint64_t machine, std::uint64_t target, Link& link,
+                          const wire::Greeting& greeting) {
+  const bool is_open = link.connection != identity::Connection{};
   if (is_open && greeting == link.told) return;
   if (!is_open) link.connection = last_connection_ = last_connection_.next();
   link.told = greeting;

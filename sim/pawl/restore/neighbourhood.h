@@ -3,6 +3,7 @@
 // nothing but handshakes. Time here is separate from the simulated cluster's.
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <optional>
@@ -38,6 +39,9 @@ class Neighbourhood {
   void set_state(std::uint64_t machine, State state);
   /// `pawl init` at that machine. Returns whether the node takes the order.
   bool initialize(std::uint64_t machine, bool is_forced, const std::string& admin);
+  /// One call of `pawl takeover` at that machine.
+  std::expected<void, identity::TakeoverRefusal> take_over(std::uint64_t machine,
+                                                           const identity::TakeoverOrder& order);
   /// Calls `check` after each step, and returns its first result that is not empty.
   std::string run(Duration duration, const std::function<std::string()>& check);
 
@@ -60,9 +64,14 @@ class Neighbourhood {
     /// By machine.
     std::map<std::uint64_t, Link> links{};
     Duration started_at{};
+    std::map<identity::TakeoverLink, Link> takeover_links{};
   };
 
   void call(std::uint64_t machine, Process& process, NodeId node, const Address& address);
+  void call_for_takeover(std::uint64_t machine, Process& process);
+  /// Returns whether the time for another attempt has come, or the link is open.
+  bool is_due(Link& link);
+  void greet(std::uint64_t machine, std::uint64_t target, Link& link, const wire::Greeting& greeting);
   void close(std::uint64_t target, Link& link);
   void disconnect(std::uint64_t machine);
 

@@ -390,6 +390,14 @@ class ServiceCheck {
     const std::uint64_t mark = mark_key == nullptr ? 0 : recovery::parse_mark(mark_key->view());
     if (const auto repeat = recovery::resume_at(sequence, mark, *known))
       fail("a sequence resumes at a known number", machine::Request{std::nullopt, *repeat}, found);
+    if (recovery::is_suspended(sequence, mark) && rebuilt_.result.level >= kSequenceGuardLevel) {
+      const machine::Request back{
+          std::nullopt,
+          machine::Transaction{{machine::SequenceStands{was.name, sequence.incarnation, sequence.revision}},
+                               {machine::SequenceAlter{.name = was.name, .restart = *known}}}};
+      if (const machine::Outcome outcome = node_.ask(back))
+        return fail("a suspended sequence restarts at a known number", back, outcome);
+    }
     const Wide skipped = std::max<Wide>((Wide{was.current} - *known) / parameters.increment, 0);
     const Wide wanted = *known + (skipped + 1) * parameters.increment;
     if (rebuilt_.options.skip || wanted > parameters.max.value_or(INT64_MAX) ||

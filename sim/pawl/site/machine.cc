@@ -22,6 +22,7 @@ node::Options options_of(const Boot<Site>& boot) {
   node::Options options;
   options.life = number_of(boot);
   options.raft.may_be_old = boot.image.known && boot.image.place != boot.host;
+  options.is_copy = options.raft.may_be_old;
   options.raft.compaction_keep = static_cast<std::uint64_t>(boot.plan.knob("compaction_keep"));
   options.rows_bytes = 0;
   if (boot.image.known) options.stored_nodes = identity::nodes_in(boot.image.known->addresses);

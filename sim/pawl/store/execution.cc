@@ -67,6 +67,9 @@ Outcome Execution::apply(const SequenceChange& change) {
     return failure(ErrorCode::WrongType);
   }
   start_counter(change.name);
+  if constexpr (std::is_same_v<SequenceChange, machine::SequenceCreate>)
+    if (!objects_.sequence_expiries.contains(change.name))
+      objects_.sequences.make_permanent(moment({"", change.name}), change, objects_.counters);
   return objects_.sequences.apply(moment({"", change.name}), change, objects_.counters);
 }
 

@@ -182,8 +182,11 @@ machine::Step StoreGenerator::sequence_write() {
       if (chance("store.counts_down", 25))
         return machine::SequenceCreate{sequence(), {.initial = 90, .increment = -2, .min = 1}};
       if (chance("store.counts_by_three", 30)) return machine::SequenceCreate{sequence(), {.increment = 3}};
-      return machine::SequenceCreate{sequence(), {.max = 3}};
-    case 2: return machine::SequenceAlter{.name = sequence(), .restart = 1};
+      if (chance("store.creates_as_increment_does", 30)) return machine::SequenceCreate{sequence(), {}};
+      return machine::SequenceCreate{sequence(), {.max = 3}, chance("store.sequence_is_expirable", 70)};
+    case 2:
+      return machine::SequenceAlter{
+          .name = sequence(), .restart = 1, .rewind = !chance("store.forgets_rewind", 30)};
     case 3: return machine::SequenceReserve{sequence(), static_cast<std::int64_t>(or_boundary(3)), Refuse};
     case 4: return machine::SequenceReserve{"b/time", 1, CreateFollowingClock};
     case 5:

@@ -225,6 +225,8 @@ Outcome Execution::write(const store::DeleteKeyRequest& request) {
 Outcome Execution::write(const store::ExtendKeyRequest& extend) {
   Target it = target({extend.space, extend.key}, extend.return_previous);
   if (it.is_sequence() && !extend.include_sequence) return failure(ErrorCode::WrongType);
+  if (it.is_sequence() && !extend.persist && objects_.sequences.find(extend.key)->parameters.is_permanent)
+    return failure(ErrorCode::WrongType);
   const auto ends = expiry(it.name, extend.ttl_ms, extend.expire_at_ms);
   const bool has_ttl = it.expiry.at.ns != 0;
   const std::int64_t old_end = has_ttl ? it.expiry.at.ns : INT64_MAX;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "core/base/feature_level.h"
 #include "core/base/time.h"
 #include "core/machine/requests/retention.h"
 
@@ -18,6 +19,7 @@ struct Moment {
   WallTime clock{};
   /// The highest number of a sequential prefix that the group has deleted.
   std::uint64_t number_floor = 0;
+  FeatureLevel level = kSupportedLevel;
 };
 
 }  // namespace pawl::sim::model

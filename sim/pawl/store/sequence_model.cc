@@ -33,6 +33,15 @@ std::optional<Wide> place_for(const SequenceParameters& rules, std::int64_t curr
   return fits(first) ? std::optional(first) : std::nullopt;
 }
 
+bool counts_alike(const SequenceParameters& one, const SequenceParameters& other) {
+  return one.initial == other.initial && one.increment == other.increment && one.min == other.min &&
+         one.max == other.max && one.cycle == other.cycle && one.follows_clock == other.follows_clock;
+}
+
+bool asks_for_permanence(const Moment& moment, const machine::SequenceCreate& create) {
+  return moment.level >= kSequenceGuardLevel && !create.is_expirable;
+}
+
 /// Whether the relation allows a number that lies so far above the one it is compared with.
 bool allows(machine::Relation relation, Wide above) {
   using enum machine::Relation;
@@ -55,7 +64,7 @@ Sequences::Sequences(const Beginning& beginning) {
 }
 
 /// As if it were deleted and made anew, with the next number as the first one.
-Outcome Sequences::apply(const Moment& /*moment*/, const machine::SequenceAlter& alter, Counters& counters) {
+Outcome Sequences::apply(const Moment& moment, const machine::SequenceAlter& alter, Counters& counters) {
   const machine::Sequence* there = find(alter.name);
   if (there == nullptr) return failure(ErrorCode::NotFound);
   SequenceParameters rules = there->parameters;
@@ -69,6 +78,16 @@ Outcome Sequences::apply(const Moment& /*moment*/, const machine::SequenceAlter&
   if (before < INT64_MIN || before > INT64_MAX) return failure(ErrorCode::Exhausted);
   rules.initial = static_cast<std::int64_t>(before);
   if (!has_values(rules)) return failure(ErrorCode::Exhausted);
+  const SequenceParameters& earlier = there->parameters;
+  if (there->current != earlier.initial) rules.last_issued = there->current;
+  if (earlier.cycle || moment.level < kSequenceGuardLevel) rules.last_issued.reset();
+  if (rules.last_issued) {
+    const int direction = earlier.increment > 0 ? 1 : -1;
+    const bool moves_on =
+        (first - *rules.last_issued) * direction > 0 && Wide{rules.increment} * direction > 0;
+    if ((rules.cycle || !moves_on) && !alter.rewind) return failure(ErrorCode::Exhausted);
+    if (rules.cycle || !moves_on) rules.last_issued.reset();
+  }
   counters.ends(alter.name, there->incarnation);
   if (!counters.can_count(alter.name)) return failure(ErrorCode::Exhausted);
   const std::uint64_t number = counters.issue(alter.name);
@@ -90,15 +109,23 @@ bool Sequences::holds(const machine::Condition& condition) const {
   return there != nullptr && is_allowed(standing.current);
 }
 
-Outcome Sequences::apply(const Moment& /*moment*/, const machine::SequenceCreate& create,
-                         Counters& counters) {
+void Sequences::make_permanent(const Moment& moment, const machine::SequenceCreate& create,
+                               Counters& /*counters*/) {
+  const machine::Sequence* there = find(create.name);
+  if (there != nullptr && asks_for_permanence(moment, create) &&
+      counts_alike(there->parameters, create.parameters))
+    sequences_[create.name].parameters.is_permanent = true;
+}
+
+Outcome Sequences::apply(const Moment& moment, const machine::SequenceCreate& create, Counters& counters) {
   if (const machine::Sequence* there = find(create.name)) {
-    if (there->parameters != create.parameters) return failure(ErrorCode::AlreadyExists);
+    if (!counts_alike(there->parameters, create.parameters)) return failure(ErrorCode::AlreadyExists);
     return machine::Created{*there, false};
   }
   if (!counters.can_count(create.name)) return failure(ErrorCode::Exhausted);
   const std::uint64_t number = counters.issue(create.name);
-  const machine::Sequence created{create.name, create.parameters, create.parameters.initial, number, number};
+  machine::Sequence created{create.name, create.parameters, create.parameters.initial, number, number};
+  created.parameters.is_permanent = asks_for_permanence(moment, create);
   return machine::Created{sequences_[create.name] = created, true};
 }
 
@@ -120,6 +147,7 @@ Outcome Sequences::apply(const Moment& moment, const machine::SequenceReserve& r
   if (!first) return failure(ErrorCode::Exhausted);
   const Wide last = *first + Wide{standing.parameters.increment} * (reserve.count - 1);
   standing.current = static_cast<std::int64_t>(last);
+  standing.parameters.last_issued.reset();
   standing.revision = counters.issue(reserve.name);
   if (there == nullptr) standing.incarnation = standing.revision;
   sequences_[reserve.name] = standing;

@@ -24,6 +24,8 @@ class Sequences {
   machine::Outcome apply(const Moment& moment, const machine::SequenceReserve& reserve, Counters& counters);
   machine::Outcome apply(const Moment& moment, const machine::SequenceDelete& remove, Counters& counters);
   machine::Outcome apply(const Moment& moment, const machine::SequenceAlter& alter, Counters& counters);
+  /// What a create does to an existing sequence that has no time to live.
+  void make_permanent(const Moment& moment, const machine::SequenceCreate& create, Counters& counters);
   /// The condition is one on a sequence.
   bool holds(const machine::Condition& condition) const;
   machine::Listed list(const machine::SequenceList& list) const;

@@ -143,7 +143,8 @@ model::Moment SerialOrder::moment() const {
           .retention = context.retention,
           .outage = context.outage,
           .clock = replay(group_).clock(),
-          .number_floor = floors.contains(group_) ? floors.at(group_) : 0};
+          .number_floor = floors.contains(group_) ? floors.at(group_) : 0,
+          .level = context.rules.level};
 }
 
 /// A token that is still to come has not ended: the refusal of its request is remembered.

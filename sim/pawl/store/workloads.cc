@@ -95,7 +95,7 @@ void end_timed_sequence(PawlSession& me, StoreGenerator& draw) {
   submit(me, draw,
          machine::Transaction{{}, {machine::SequenceReserve{name, 1, machine::OnMissing::Create}, expire}});
   if (draw.chance("store.alters", 30))
-    submit(me, draw, machine::SequenceAlter{.name = name, .restart = 1});
+    submit(me, draw, machine::SequenceAlter{.name = name, .restart = 1, .rewind = true});
   else
     submit(me, draw, machine::SequenceDelete{name});
 }

@@ -134,6 +134,8 @@ class Place:
 
 
 def invoices(place):
+    expect("an invoice before the operator has created the sequence", 1, place.run("invoice", "999")[0])
+    place.run_all([("pawl", "create-sequence", "invoices")])
     orders = [str(1000 + i) for i in range(12)]
     numbers = [int(out) for out in place.run_all([("invoice", order) for order in orders * 2])]
     expect("an order that asks again", numbers[:12], numbers[12:])

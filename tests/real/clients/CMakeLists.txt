@@ -4,7 +4,7 @@ find_program(PAWL_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)
 
 foreach(name cli_usability name_kinds generated_client locked_command one_endpoint redis_databases redis_differential redis_masters redis_strings
              script streams access access_change access_matrix conformance lua lua_sandbox rest rest_http run_command store_cli store_grpc
-             transactions watch activity freeing resolver pipeline_order rejected_peer script_sharing keyspace lua_replies)
+             transactions watch activity freeing resolver pipeline_order rejected_peer script_sharing keyspace lua_replies rewind)
   add_test(NAME clients_${name}_test
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)

@@ -100,7 +100,7 @@ METHODS = {
     "Cluster.Status": [("", {})],
     "Cluster.ChangeMembers": [("admin", {"change": "REMOVE", "id": 99})],
     **{f"Cluster.{name}": [("admin", {})]
-       for name in "TransferLeadership SetPriority MoveGroup SetReplicas FinalizeUpgrade Init".split()},
+       for name in "TransferLeadership SetPriority MoveGroup SetReplicas FinalizeUpgrade Init TakeOver".split()},
     "Auth.GetStatus": [("user", {})],
     **{f"Auth.{name}": [("admin", {})] for name in "Enable Disable ListUsers ListRoles".split()},
     **{f"Auth.{name}": [("admin", {"name": "x"})]

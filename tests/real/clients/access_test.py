@@ -47,6 +47,7 @@ class Cluster(AccessTest):
             self.pawl(line, 1)
         wait_for(lambda: "access denied" in self.node.log_path.read_text(), "a logged denial")
         log = self.node.log_path.read_text()
+        self.assertRegex(log, "access denied .* client=127.0.0.1:")
         self.assertRegex(log, "admin action user=root .*AddUser.*ann")
         for secret in ("second secret", "correct horse", token, "argon2"):
             self.assertNotIn(secret, log)

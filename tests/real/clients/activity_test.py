@@ -20,7 +20,8 @@ class Activity(AccessTest):
     def prepare(cls, cluster):
         for node in cluster.nodes:
             node.etcd = f"{nodes.LOOPBACK}:{nodes.free_ports(1)[0]}"
-            node.command += ["--etcd", node.etcd]
+            node.http = f"{nodes.LOOPBACK}:{nodes.free_ports(1)[0]}"
+            node.command += ["--etcd", node.etcd, "--http", node.http]
 
     @classmethod
     def setUpClass(cls):
@@ -172,7 +173,7 @@ class Activity(AccessTest):
             self.over_etcd("deleterange", {"key": b64(b"e/"), "range_end": b64(b"e0")})
 
         root.pipeline("MSET shop/cli/1 a shop/cli/2 b shop/rest/1 c shop/txn/1 d",
-                      *(f"INCRBY shop/{name} 41" for name in ("by-cli", "by-del", "by-script", "kept", "expires")))
+                      *(f"INCRBY shop/{name} 41" for name in "by-cli by-del by-script kept expires rewound".split()))
         root.pipeline("MULTI", "DEL shop/kept", "SEQ.NEXT shop/missing", "EXEC", "PEXPIRE shop/expires 1")
         rows = {
             "range deletion user=root .* prefix=shop/cli/ .* keys=2 result=done":
@@ -188,7 +189,10 @@ class Activity(AccessTest):
                 lambda: [self.pawl(f"stream {verb} by-cli") for verb in ("create", "delete")],
             "stream deletion user=root .* name=by-rest result=done":
                 lambda: (self.pawl("stream create by-rest"), self.as_user("root", "DELETE /v1/streams/by-rest")),
-            "sequence deletion user=root .* name=shop/by-cli ": lambda: self.pawl("delete-sequence shop/by-cli"),
+            "sequence deletion user=root .* name=shop/by-cli .* last_value=41":
+                lambda: self.pawl("delete-sequence shop/by-cli"),
+            "sequence rewind user=root client=127.0.0.1:.* name=shop/rewound .* last_value=41":
+                lambda: self.pawl("alter-sequence shop/rewound --restart 1 --rewind"),
             "sequence deletion user=root .* name=shop/by-del ": lambda: root.ask("DEL", "shop/by-del"),
             "sequence deletion user=root .* name=shop/by-script ":
                 lambda: root.ask("EVAL", "redis.call('del', 'shop/by-script')", 0),
@@ -202,6 +206,24 @@ class Activity(AccessTest):
             wait_for(lambda: set(last_values.findall(node.log_path.read_text())) == {"by-cli", "by-del", "by-script"},
                      "the last values are not logged", 10)
         self.assertNotIn("shop/kept", self.node.log_path.read_text())
+
+    def test_refused_logins_and_denied_requests_are_counted(self):
+        def count(outcome):
+            with contextlib.closing(http.client.HTTPConnection(self.node.http, timeout=60)) as connection:
+                connection.request("GET", "/metrics")
+                text = connection.getresponse().read().decode()
+            return int(re.search(rf'pawl_answers_total{{outcome="{outcome}"}} (\d+)', text)[1])
+
+        rows = [("unauthenticated", lambda: self.with_token("pawl_0", "get shop/a", 1)),
+                ("unauthenticated", lambda: self.rest("GET /v1/keys/shop/a", None, bearer("pawl_0"), status=401)),
+                ("unauthenticated", lambda: self.redis().ask("AUTH", "pawl_0")),
+                ("permission-denied", lambda: self.with_token(self.tokens["bank"], "get shop/a", 1)),
+                ("permission-denied", lambda: self.as_user("bank", "GET /v1/keys/shop/a", status=403)),
+                ("permission-denied", lambda: self.redis(self.tokens["bank"]).ask("GET", "shop/a"))]
+        for number, (outcome, call) in enumerate(rows):
+            before = count(outcome)
+            call()
+            self.assertGreater(count(outcome), before, number)
 
     def test_the_backup_right_allows_nothing_else(self):
         token = self.add_user("archive", "backup", "", "*")

@@ -121,7 +121,7 @@ class OneNode(EphemeralTest):
         wait_for(lambda: self.metrics(used) == before, "the key and its space were not freed")
 
     def test_unsupported_requests_are_refused(self):
-        for command, reason in {"get no --revision 2": "historical", "scan --as-of 2": "historical",
+        for command, reason in {"get no --revision 2": "historical", "scan --as-of 2020-01-01T00:00:00Z": "historical",
                                 "set no v --session no/lock": "session", "delete-range no": "one partition key",
                                 "set no v --guard other:1": "one partition key",
                                 "transact set no v and set no v": "cannot mix",

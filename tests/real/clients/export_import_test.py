@@ -186,7 +186,7 @@ class Contents(Transfer):
             self.assertEqual([it["current"] for it in lines],
                              [start if abs(start) <= edge else str(start) for start in starts.values()])
             self.assertEqual(bounded, {"sequence": "f", "current": 0, "initial": 0, "increment": str(edge + 1),
-                                       "min": str(-edge - 1), "max": str(4 * edge + 1)})
+                                       "min": str(-edge - 1), "max": str(4 * edge + 1), "permanent": True})
         through_doubles = [json.loads(it, parse_int=lambda text: int(float(text))) for it in exported.splitlines()]
         as_numbers = [it | {"current": int(it["current"])} for it in lines_of(exported)]
         as_strings = [it | {"current": str(it["current"])} for it in lines_of(exported)]

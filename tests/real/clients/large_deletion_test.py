@@ -1,9 +1,10 @@
-"""A range deletion that does not fit in the history says so, and `pawl delete-range` asks first on a terminal."""
+"""A range deletion that does not fit in the history says so, and `pawl delete-range` needs consent for it."""
 
 import http.client
 import json
 import os
 import pty
+import re
 import subprocess
 import unittest
 
@@ -76,6 +77,25 @@ class Quick(Deletion):
         wait_for(lambda: "keys=72 result=done suppressed=0 exceeds_history=true" in self.node.log_path.read_text(),
                  "the deletion is not logged", 30)
 
+    def test_a_script_needs_yes_for_a_large_deletion(self):
+        self.begin()
+        self.fill(18)
+        for line in "delete-range k", "delete-range k --idempotency-key once":
+            self.assertIn(b"--yes", self.run_pawl(line, code=1).stderr, line)
+        self.run_pawl("", b"delete-range k\n", code=1)
+        self.assertEqual(self.count(), 72)
+        self.assertIn(WARNING, self.run_pawl("delete-range k --yes").stderr)
+        self.assertEqual(self.count(), 0)
+
+    def test_the_log_names_the_time_from_which_an_export_undoes_a_deletion(self):
+        self.begin()
+        self.fill(1)
+        self.cli("delete-range k")
+        wait_for(lambda: "undo_as_of=" in self.node.log_path.read_text(), "the deletion is not logged", 30)
+        before = re.search(r"undo_as_of=(\d+)", self.node.log_path.read_text())[1]
+        self.assertEqual(len(keys_in(self.cli(f"export k --as-of {before}"))), 4)
+        self.assertEqual(self.cli(f"scan k --as-of {int(before) + 1}"), b"")
+
     def test_within_history_is_refused_where_it_cannot_work(self):
         self.begin()
         for line in "delete-range {t} --ephemeral --within-history", "transact delete-range k --within-history":
@@ -96,7 +116,7 @@ class Long(Deletion):
                             self.cli(f"delete-range k --space={space} --within-history", code=1)
                             self.assertEqual(self.over_rest(f"space={space}&within_history=true")[0], 409)
                             self.assertEqual(self.count(space), 4 * megabytes)
-                        done = self.run_pawl(f"--format json delete-range k --space={space}")
+                        done = self.run_pawl(f"--format json delete-range k --space={space}" + " --yes" * exceeds)
                         [reply] = lines_of(done.stdout)
                         self.assertEqual((reply["exceeds_history"], WARNING in done.stderr), (exceeds, exceeds))
                         self.assertGreater(reply["history_bytes"], megabytes * 1_000_000)
@@ -107,7 +127,7 @@ class Long(Deletion):
 
     def test_ways_to_delete_without_a_question(self):
         self.begin("--groups", "4")
-        for option in "--yes", "--idempotency-key once":
+        for option in "--yes", "--yes --idempotency-key once":
             self.fill(18)
             code, shown = self.on_terminal(f"delete-range k {option}")
             self.assertEqual((code, QUESTION in shown, WARNING in shown, self.count()), (0, False, True, 0), shown)

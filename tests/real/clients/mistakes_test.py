@@ -72,25 +72,25 @@ class Seconds(Mistakes):
                                                           {"transaction": token, "steps": [step]})
 
     def test_the_ports_refuse_seconds(self):
-        for time_ in 10**9, int(time.time()) + 3600, 10**10 - 1:
+        for time_ in 1, 3600, int(time.time()) + 3600, 10**10 - 1:
             for way, detail in self.refusals(time_):
                 self.assertIn("looks like seconds", detail, way)
         self.assertEqual(self.cli("get k"), b"kept")
-        for time_ in 10**9 - 1, 10**10:
-            for way, detail in self.refusals(time_):
-                self.assertNotIn("looks like seconds", detail, way)
+        for way, detail in self.refusals(10**10):
+            self.assertNotIn("looks like seconds", detail, way)
 
     def test_the_cli_refuses_seconds(self):
         for line in ("set k v --expire-at {}", "extend k --expire-at {}", "get k --as-of {}", "scan --as-of {}",
                      "range list ranged:a --as-of {}", "export k --as-of {}", "transact set k v --expire-at {}",
                      "transact if key k unchanged-since {} then delete k"):
-            self.assertIn(b"not seconds", self.run_pawl(line.format(int(time.time()) + 3600), code=64).stderr, line)
+            for time_ in 3600, int(time.time()) + 3600:
+                self.assertIn(b"not seconds", self.run_pawl(line.format(time_), code=64).stderr, line)
         self.cli(f"extend k --expire-at {int(time.time()) + 3600}000")
         self.assertEqual(self.cli("get k"), b"kept")
 
     def test_redis_keeps_its_meaning_also_in_replay(self):
         now = int(time.time())
-        commands = [("PEXPIREAT", "a", now), ("SET", "b", "v", "PXAT", now), ("GETEX", "c", "PXAT", now),
+        commands = [("PEXPIREAT", "a", 3600), ("SET", "b", "v", "PXAT", now), ("GETEX", "c", "PXAT", now),
                     ("EVAL", "return redis.call('pexpireat', KEYS[1], ARGV[1])", 1, "d", now)]
         for command, key in zip(commands, "abcd"):
             self.redis.ask("SET", key, "v")

@@ -122,7 +122,7 @@ class ThreeNodes(ClusterTest):
         self.assertEqual({len(set(values)) for values in seen}, {1})
 
     def test_commands_keep_working_while_the_upgrade_is_finalized(self):
-        cluster = self.start(3, lambda _: ["--bootstrap-level", "5"])
+        cluster = self.start(3, lambda _: ["--bootstrap-level", "6"])
         client = self.enterContext(Client(cluster.nodes[2].resp))
         with ThreadPoolExecutor(1) as pool:
             finalized = pool.submit(self.pawl, cluster.endpoints, "upgrade", "finalize")
@@ -131,7 +131,7 @@ class ThreeNodes(ClusterTest):
                                  [1, b"1", -1, [b"s"], 1])
                 self.assertEqual(client.pipeline("MSET a 1 b 2", "INCR a", "DEL a b"), ["+OK", 2, 2])
             finalized.result()
-        self.assertIn("feature level 6; finalized", self.pawl(cluster.endpoints, "upgrade", "status"))
+        self.assertIn("feature level 7; finalized", self.pawl(cluster.endpoints, "upgrade", "status"))
 
 
 if __name__ == "__main__":

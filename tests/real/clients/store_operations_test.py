@@ -113,8 +113,8 @@ class Levels(StoreTest):
         self.assert_no_errors([self.ask(it, "set", key=b"k") for it in cluster.nodes])
 
     def test_the_level_survives_restart_and_recovery(self):
-        node = self.cluster(1, "--bootstrap-level", "5").nodes[0]
-        for level in "56":
+        node = self.cluster(1, "--bootstrap-level", "6").nodes[0]
+        for level in "67":
             node.command[-1] = level
             node.start()
             self.assert_no_errors([self.ask(node, "set", key=b"k")])
@@ -122,15 +122,15 @@ class Levels(StoreTest):
         recovered = self.recover(node.data, "--stale")
         self.assertEqual(self.ask(recovered, "get", key=b"k").entry.version, 2)
         for it in node, recovered:
-            self.assertIn("\nformat 11\n", (it.data / "identity").read_text())
+            self.assertIn("\nformat 12\n", (it.data / "identity").read_text())
 
     def test_no_cluster_begins_at_a_level_that_is_not_served(self):
-        for level in "4", "7":
+        for level in "5", "8":
             data = self.directory() / "data"
             done = subprocess.run([BIN / "pawld", "--data", data, "--bootstrap-level", level], capture_output=True,
                                   text=True, timeout=60)
             self.assertEqual((done.returncode, data.exists()), (64, False))
-            self.assertRegex(done.stderr, "bootstrap-level.* 5 .* 6")
+            self.assertRegex(done.stderr, "bootstrap-level.* 6 .* 7")
 
 
 class Limits(StoreTest):

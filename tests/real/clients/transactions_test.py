@@ -426,15 +426,5 @@ class Transactions(ApiTest):
         self.assertRegex(error, "^conflict: .*run the transaction again")
 
 
-class BeforeFinalizing(ApiTest):
-    node_count = 1
-    flags = ["--bootstrap-level", "5"]
-
-    def test_tokens_are_those_that_the_last_release_reads(self):
-        reply = self.rest("POST /v1/transactions:execute", {"begin": True, "steps": [{"set": {"key": b64(b"k")}}]})
-        self.assertRegex(reply["transaction"], r"^t1\.")
-        self.assertEqual(self.rest("POST /v1/transactions:commit", {"transaction": reply["transaction"]})["writes"], 1)
-
-
 if __name__ == "__main__":
     unittest.main()

@@ -52,6 +52,8 @@ add_test(NAME offline_faults_sqlite_campaign COMMAND ${offline_faults_test} Into
 set_tests_properties(offline_faults_rocksdb_campaign offline_faults_sqlite_campaign
                      PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)
 quick_and_long(takeover Long)
+quick_and_long(second_site Long)
+quick_and_long(copies Long)
 quick_and_long(upload Long)
 quick_and_long(regroup Long)
 quick_and_long(zones Long)

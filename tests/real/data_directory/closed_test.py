@@ -107,6 +107,8 @@ class Closed(support.Test):
     def test_a_cluster_with_tls_is_never_open(self):
         cluster = self.exposed(3)
         certificates = cluster.use_tls()
+        for node in cluster.nodes:
+            set_flag(node, "--init-user", "root")
         admin, stranger = cluster.client_flags, ["--tls-ca", certificates.ca]
         without_certificate = certificates.context(None)
 
@@ -150,6 +152,19 @@ class Closed(support.Test):
             node.log_path.write_text("")
         cluster.start()
         self.assert_waits(cluster)
+
+    def test_only_the_named_user_creates_a_cluster(self):
+        for flags, creator, other in ((), "admin", "shop"), (("--init-user", "shop"), "shop", "admin"):
+            cluster = self.exposed(1, *flags)
+            certificates = cluster.use_tls()
+            subprocess.run([support.BIN / "pawl", "certs", certificates.directory, "--client=admin", "--client=shop"],
+                           check=True, capture_output=True)
+            cluster.start()
+            cluster.client_flags = certificates.flags(f"client-{other}")
+            for words in ["init"], ["init", "--force"]:
+                self.expect(cluster, 1, "--init-user", *words)
+            cluster.client_flags = certificates.flags(f"client-{creator}")
+            self.expect(cluster, 0, f"its administrator is {creator}", "init")
 
     def test_one_node_refuses_a_copy_but_no_other_move(self):
         for storage in "rocksdb", "sqlite":

@@ -114,7 +114,7 @@ class SmallVolumes(QuotaTest):
         node = self.started(1, "--history-seconds", "30").nodes[0]
         for count in range(48):
             self.assertEqual(ask(node, f"SET blob/{count} {VALUE}"), "OK")
-        self.pawl(node, "delete-range", "blob/")
+        self.pawl(node, "delete-range", "blob/", "--yes")
         wait_for(lambda: checkpoint_bytes(node) < MIB, "the checkpoint to shrink", 200)
 
     def test_rocksdb(self):

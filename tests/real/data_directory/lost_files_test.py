@@ -63,6 +63,8 @@ class Quick(BackupTest):
                 for node in cluster.nodes if is_moved else ():
                     set_flag(node, "--data", shutil.copytree(flag(node, "--data"), self.directory() / "moved"))
                 cluster.start()
+                if is_moved:
+                    wait_for(lambda: cluster.ask("init", "--force").returncode == 0, "the copies to be confirmed")
                 self.assertEqual(write(third, "SEQ.NEXT orders"), 2)
                 cluster.kill()
 

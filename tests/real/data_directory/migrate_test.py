@@ -39,9 +39,9 @@ class InPlace(Migration):
                 cluster.start()
                 self.check_replies(cluster.nodes[0], replies)
                 self.assertEqual(ask(cluster.nodes[-1], "SET new-key v"), "OK")
-                support.wait_for(lambda it=cluster.nodes[0]: "feature_level=5" in it.log_path.read_text(), "the level")
+                support.wait_for(lambda it=cluster.nodes[0]: "feature_level=6" in it.log_path.read_text(), "the level")
                 cluster.kill()
-                self.assertIn("feature level: 5", self.pawld("inspect", directories[0]))
+                self.assertIn("feature level: 6", self.pawld("inspect", directories[0]))
             self.doCleanups()
 
     def test_the_first_leader_serves_keys_and_backups_while_a_member_is_missing(self):
@@ -51,7 +51,7 @@ class InPlace(Migration):
             support.set_flag(node, "--confirm", "never")
             node.start()
         self.assertEqual(ask(cluster.nodes[0], "MSET a 1 b 2"), "OK")
-        support.wait_for(lambda: "feature_level=5" in cluster.nodes[0].log_path.read_text(), "the level")
+        support.wait_for(lambda: "feature_level=6" in cluster.nodes[0].log_path.read_text(), "the level")
         done = cluster.ask("backup", str(cluster.folder / "pawl.backup"))
         self.assertEqual(done.returncode, 0, done)
 

@@ -20,11 +20,6 @@ def without_revisions(fields):
     return {name: value for name, value in fields.items() if name != "revision" and (name, value) != ("stream_id", "0")}
 
 
-def level_after_restore(fixture):
-    """A directory of 0.5.0 has level 6 once its finalization has begun."""
-    return 6 if fixture.startswith("levels-5-finaliz") else 5
-
-
 class ReleasedLevels(support.Test):
     maxDiff = None
 
@@ -71,7 +66,7 @@ class ReleasedLevels(support.Test):
                                     "--members", support.flag(node, "--members"),
                                     *(it.data for it in old.nodes), env=environment)
                 self.assertIn("No acknowledged write is missing", report)
-                self.assertIn(f"feature level: {level_after_restore(fixture)}", self.pawld("inspect", node.data))
+                self.assertIn("feature level: 6", self.pawld("inspect", node.data))
                 start(node, env=environment)
                 # A recovery of copies restarts the history, which watches and open transactions need.
                 kept = [it for it in replies if not re.search("watch|&revision=|transactions:|open-", it[0][0])]
@@ -83,7 +78,7 @@ class ReleasedLevels(support.Test):
             with self.subTest(fixture):
                 old, node = self.unpacked(fixture)[0].folder, add_ports(self.cluster(1))
                 self.pawld("restore", "--into", node.data, old / "pawl.backup")
-                self.assertIn(f"feature level: {level_after_restore(fixture)}", self.pawld("inspect", node.data))
+                self.assertIn("feature level: 6", self.pawld("inspect", node.data))
                 start(node)
                 support.wait_for(lambda it=node: '"session"' not in json.dumps(call(it, "GET /v1/keys?limit=1000")),
                                  "the keys of fenced sessions to go")

@@ -66,6 +66,7 @@ class Quick(BackupTest):
         self.assertEqual(self.pawl(node, "resume", "new-sequences", "new-spaces", "locks"), "suspended: sequences\n")
         self.assertEqual(self.json(node, "resume", "sequences", "--skip", 49)["resumed"], 1)
         self.assertEqual([ask(node, f"SEQ.NEXT {it}") for it in ("other", "short")], [59, 50])
+        self.pawl(node, "takeover", "--forget", "--force")
         self.assertEqual(self.json(node, "health")["warnings"], [])
 
     def test_etcd_leases_end_with_their_keys(self):

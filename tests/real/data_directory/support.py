@@ -139,12 +139,12 @@ class Test(unittest.TestCase):
         return done.stdout + done.stderr
 
     def migrate_if_refused(self, node):
-        """Before a start on a fixture. A format below 11 must be refused unchanged, and the message names both ways."""
-        if int(re.search(r"format (\d+)", (node.data / "identity").read_text())[1]) % 1000 >= 11:
+        """Before a start on a fixture. A format below 12 must be refused unchanged, and the message names both ways."""
+        if int(re.search(r"format (\d+)", (node.data / "identity").read_text())[1]) % 1000 >= 12:
             return
         before = contents(node.data)
         self.assertRegex(self.pawld(*node.command[1:], status=65),
-                         rf"0\.4\.0.*`pawl upgrade finalize`.*`pawld migrate {node.data}`.*nothing was changed")
+                         rf"0\.5\.0.*`pawl upgrade finalize`.*`pawld migrate {node.data}`.*nothing was changed")
         self.assertEqual(contents(node.data), before)
         self.pawld("migrate", node.data)
 

@@ -122,7 +122,7 @@ std::expected<Connection, Error> Endpoints::connect(std::size_t index) {
       return std::unexpected(Error{ErrorCode::NotLeader, node.failure});
     node.channel = open_channel(node);
   }
-  return Connection{index, node.address, credentials_, node.channel, node.target};
+  return Connection{index, node.address, credentials_, node.channel, node.target, mark_};
 }
 
 Connection Endpoints::connect_once(const std::string& address) const {

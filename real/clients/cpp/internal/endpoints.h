@@ -93,6 +93,7 @@ class Endpoints {
   Reporter reporter_;
   mutable std::mutex mutex_;
   std::shared_ptr<const Credentials> credentials_;
+  const std::shared_ptr<LatestMark> mark_ = std::make_shared<LatestMark>();
   std::vector<HostName> names_;
   std::vector<Node> nodes_;
   std::size_t current_ = 0;

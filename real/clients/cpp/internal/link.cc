@@ -18,7 +18,8 @@ void Link::send(v1::Call call) { *unsent_.add_calls() = std::move(call); }
 
 void Link::flush() {
   if (unsent_.calls().empty()) return;
-  if (rpc_ && endpoints_.is_outdated(rpc_->connection())) drop_stream(Sent::Maybe);
+  if (rpc_ && (endpoints_.is_outdated(rpc_->connection()) || rpc_->has_outdated_mark()))
+    drop_stream(Sent::Maybe);
   if (rpc_) return write(*rpc_);
   auto connection = endpoints_.connect(endpoint_);
   if (connection)

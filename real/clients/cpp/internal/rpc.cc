@@ -3,6 +3,8 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include <map>
+#include <string_view>
 #include <utility>
 
 #include "core/base/check.h"
@@ -66,12 +68,28 @@ struct Rpc::State {
 
   void on_received(bool ok) {
     has_response = ok;
+    if (!std::exchange(has_headers, true)) observe_mark(context.GetServerInitialMetadata());
     if (!ok) finish();
   }
 
-  void on_finished(bool /*ok*/) { has_ended = true; }
+  void on_finished(bool /*ok*/) {
+    has_ended = true;
+    // An error comes without headers of its own.
+    observe_mark(context.GetServerTrailingMetadata());
+  }
+
+  void observe_mark(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata) {
+    const auto found = metadata.find(LatestMark::kHeader);
+    if (!latest_mark || found == metadata.end()) return;
+    const std::string_view seen(found->second.data(), found->second.size());
+    latest_mark->observe(seen);
+    if (seen > mark) mark = seen;
+  }
 
   std::string method;
+  std::shared_ptr<LatestMark> latest_mark;
+  /// The greater of the marks that the call has sent and received.
+  std::string mark;
   grpc::ClientContext context;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream;
   grpc::ByteBuffer outgoing;
@@ -81,6 +99,7 @@ struct Rpc::State {
   bool has_one_request = false;
   bool can_write = false;
   bool was_sent = false;
+  bool has_headers = false;
   bool has_response = false;
   bool is_finishing = false;
   bool has_ended = false;
@@ -95,6 +114,9 @@ Rpc::Rpc(EventQueue& queue, Connection connection, const std::string& method, co
     : connection_(std::move(connection)), state_(new State) {
   if (connection_.credentials && !connection_.credentials->authorization.empty())
     state_->context.AddMetadata("authorization", connection_.credentials->authorization);
+  state_->latest_mark = connection_.mark;
+  if (connection_.mark) state_->mark = connection_.mark->get();
+  if (!state_->mark.empty()) state_->context.AddMetadata(LatestMark::kHeader, state_->mark);
   state_->method = method;
   state_->has_one_request = only_request != nullptr;
   if (only_request != nullptr) state_->encode(*only_request);
@@ -107,6 +129,10 @@ Rpc::~Rpc() {
   if (!state_->has_ended) state_->context.TryCancel();
   state_->is_abandoned = true;
   if (state_->pending == 0) delete state_;
+}
+
+bool Rpc::has_outdated_mark() const {
+  return state_->has_headers && connection_.mark && connection_.mark->get() > state_->mark;
 }
 
 bool Rpc::can_write() const { return state_->can_write; }

@@ -13,6 +13,7 @@
 #include "core/base/error.h"
 #include "real/clients/cpp/internal/credentials.h"
 #include "real/clients/cpp/internal/event_queue.h"
+#include "real/clients/cpp/internal/latest_mark.h"
 
 namespace pawl::client {
 
@@ -27,6 +28,8 @@ struct Connection {
   std::shared_ptr<grpc::Channel> channel{};
   /// The "ip:port" that the channel connects to, if the address stands for several nodes.
   std::string target{};
+  /// Null for an address that is not trusted yet.
+  std::shared_ptr<LatestMark> mark{};
 };
 
 class Rpc {
@@ -40,6 +43,10 @@ class Rpc {
   Rpc& operator=(const Rpc&) = delete;
 
   const Connection& connection() const { return connection_; }
+
+  /// Whether the client has seen a later mark than this call has sent or received. A node compares marks only
+  /// when a call begins, so a stream must then be replaced.
+  bool has_outdated_mark() const;
 
   bool can_write() const;
   void write(const Message& request);

@@ -34,13 +34,6 @@ ClientResult<v1::ExecuteReply> TransactionToken::execute(v1::ExecuteRequest requ
 ClientResult<void> TransactionToken::send(v1::ExecuteRequest& request, v1::ExecuteReply& reply) {
   if (parts_.empty()) {
     request.set_begin(true);
-    auto status = call_(kExecuteMethod, request, reply);
-    if (status || status.error().code != ErrorCode::InvalidArgument) return status;
-    // A node of release 0.4.0 needs a call to begin.
-    const auto token = begin();
-    if (!token) return std::unexpected(token.error());
-    request.clear_begin();
-    request.set_transaction(*token);
     return call_(kExecuteMethod, request, reply);
   }
   if (!position_.empty()) {

@@ -16,6 +16,7 @@ import grpc
 from . import _gevent, _wire
 from ._credentials import Credentials
 from ._deadline import Deadline, resolve
+from ._mark import LatestMark
 from ._nodes import Node
 from ._runtime import runtime
 from ._workers import workers
@@ -66,7 +67,8 @@ def decode_error(error: Any) -> PawlError:
     return PawlError(code.name if code else "UNKNOWN", error.detail, certainty, None, error.revision, error.took_else)
 
 
-def _failure(call: Any) -> PawlError:
+def _failure(call: Any, mark: LatestMark) -> PawlError:
+    mark.observe(call.trailing_metadata())
     for name, value in call.trailing_metadata() or ():
         if name == "grpc-status-details-bin":
             for packed in _wire.message_class("StatusDetails").FromString(value).details:
@@ -87,8 +89,9 @@ def _failure(call: Any) -> PawlError:
 class Connection:
     """A channel to one node. It closes when the transport and all calls have released it."""
 
-    def __init__(self, node: Node, credentials: Credentials, proxy: str | None) -> None:
+    def __init__(self, node: Node, credentials: Credentials, mark: LatestMark, proxy: str | None) -> None:
         self.node = node
+        self.mark = mark
         self.pem = credentials.pem
         self._credentials = credentials
         self._options = [*_CHANNEL_OPTIONS, ("grpc.http_proxy", proxy) if proxy else ("grpc.enable_http_proxy", 0)]
@@ -112,6 +115,10 @@ class Connection:
                 runtime.channels.remove(self)
                 channel.close()
 
+    @property
+    def _metadata(self) -> list[tuple[str, str]]:
+        return self._credentials.metadata + self.mark.metadata
+
     def _open(self) -> Any:
         if self._channel is None:
             target = self.node.target
@@ -123,7 +130,7 @@ class Connection:
 
     async def call(self, method: str, request: bytes, timeout: float, deadline: Deadline, *, writes: bool) -> Any:
         self._users += 1
-        metadata = self._credentials.metadata
+        metadata = self._metadata
         try:
             if writes and not self._responded:
                 await self._probe(timeout, deadline)
@@ -138,7 +145,7 @@ class Connection:
         if runtime.is_stopping or not self._responded:
             runtime.calls.discard(call)
             return None
-        result = call.run(f"/pawl.v1.{method}", request, timeout, self._credentials.metadata)
+        result = call.run(f"/pawl.v1.{method}", request, timeout, self._metadata)
         return result if isinstance(result, PawlError) else _wire.method_classes(method)[1].FromString(result)
 
     async def _probe(self, timeout: float, deadline: Deadline) -> None:
@@ -177,13 +184,13 @@ class Connection:
             if can_block() and (worker := workers.reserve()):
                 worker.put((functools.partial(BlockingCall(self, writes).run, path, request, limit, metadata), outcome))
                 return None
-            return UnaryCall(channel.unary_unary(path).future(request, limit, metadata), writes, outcome)
+            return UnaryCall(channel.unary_unary(path).future(request, limit, metadata), writes, self.mark, outcome)
 
     def stream(self, method: str, request: bytes) -> "Stream":
         decode = _wire.method_classes(method)[1].FromString
         with runtime.gate:
             stream = Stream(self, self._open().unary_stream(f"/pawl.v1.{method}", response_deserializer=decode)(
-                request, metadata=self._credentials.metadata))
+                request, metadata=self._metadata))
         self._users += 1
         return stream
 
@@ -211,9 +218,11 @@ class BlockingCall:
         if (channel := self._connection._channel) is None:
             return _interrupted()
         try:
-            return channel.unary_unary(path)(request, limit, metadata)
+            reply, call = channel.unary_unary(path).with_call(request, limit, metadata)
+            self._connection.mark.observe(call.initial_metadata())
+            return reply
         except grpc.RpcError as failure:
-            return _failure(failure) if self._connection._channel is channel else _interrupted()
+            return _failure(failure, self._connection.mark) if self._connection._channel is channel else _interrupted()
         except ValueError:
             if self._connection._channel is channel:
                 raise
@@ -223,8 +232,9 @@ class BlockingCall:
 class UnaryCall:
     """`result` receives the response or a PawlError."""
 
-    def __init__(self, call: Any, writes: bool, result: asyncio.Future[Any]) -> None:
+    def __init__(self, call: Any, writes: bool, mark: LatestMark, result: asyncio.Future[Any]) -> None:
         self.writes = writes
+        self._mark = mark
         self.result = result
         self._call = call
         self._cancelled = False
@@ -239,9 +249,10 @@ class UnaryCall:
     def _finish(self, call: Any) -> None:
         try:
             if call.code() == grpc.StatusCode.OK:
+                self._mark.observe(call.initial_metadata())
                 resolve(self.result, call.result())
             else:
-                resolve(self.result, _interrupted() if self._cancelled else _failure(call))
+                resolve(self.result, _interrupted() if self._cancelled else _failure(call, self._mark))
         finally:
             self._call = None
             runtime.calls.discard(self)
@@ -272,9 +283,11 @@ class Stream:
 
     def _next(self) -> Any:
         try:
-            return next(self._call)
+            reply = next(self._call)
+            self.connection.mark.observe(self._call.initial_metadata())
+            return reply
         except grpc.RpcError:
-            return _interrupted() if self._cancelled else _failure(self._call)
+            return _interrupted() if self._cancelled else _failure(self._call, self.connection.mark)
         except (StopIteration, ValueError):
             return ConnectionFailed("UNREACHABLE", "the stream has ended", Certainty.MAY_HAVE_HAPPENED)
 

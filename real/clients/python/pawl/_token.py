@@ -3,8 +3,6 @@
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from .errors import PawlError
-
 
 class Token:
     """It is normally in parts, and a node that has kept the transaction needs only the position."""
@@ -38,13 +36,7 @@ class Token:
 
     async def _send(self, steps: list[Any]) -> Any:
         if not self._parts:
-            try:
-                return await self._call("Execute", begin=True, steps=steps)
-            except PawlError as error:
-                if error.code != "INVALID_ARGUMENT":
-                    raise
-            # A node of release 0.4.0 needs a call to begin.
-            return await self._call("Execute", transaction=(await self._call("Begin")).transaction, steps=steps)
+            return await self._call("Execute", begin=True, steps=steps)
         if self._position:
             position, self._position = self._position, ""
             latest = "".join(self._parts[-self._overlap:]) if self._overlap else ""

@@ -13,6 +13,7 @@ from ._backoff import Backoff
 from ._connection import Connection, ConnectionFailed, Interrupted
 from ._credentials import Credentials
 from ._deadline import CancelToken, Deadline, now, resolve
+from ._mark import LatestMark
 from ._nodes import Endpoint, Node
 from ._state import ConnectionState, StateReporter
 from .errors import PawlError, _typed
@@ -51,6 +52,7 @@ class Transport:
         for name in self._names:
             credentials.check_destination(name.rpartition(":")[0])
         self.credentials = credentials
+        self._mark = LatestMark()
         self.closed = CancelToken()
         # The cluster's wall clock minus ours.
         self.clock_offset_ms = 0
@@ -91,7 +93,7 @@ class Transport:
             self._apply_lookups()
             if self._current not in self._connections:
                 self._reload()
-                self._connections[self._current] = Connection(self._current, self.credentials, self._proxy)
+                self._connections[self._current] = Connection(self._current, self.credentials, self._mark, self._proxy)
             return self._connections[self._current]
         return None
 

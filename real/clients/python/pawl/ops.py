@@ -14,11 +14,15 @@ from .results import Entry, Guard, Holder, Page, Range, ScriptValue, SequenceInf
 
 
 def create_sequence(name: str, *, initial: int | None = None, increment: int | None = None, min: int | None = None,
-                    max: int | None = None, cycle: bool = False,
-                    follows_clock: bool = False) -> Operation[SequenceInfo]:
-    """Creates a sequence, unless an equal one exists. Its first value is `initial` (0) + `increment` (1)."""
+                    max: int | None = None, cycle: bool = False, follows_clock: bool = False,
+                    expirable: bool = False) -> Operation[SequenceInfo]:
+    """Creates a sequence, unless an equal one exists. Its first value is `initial` (0) + `increment` (1).
+
+    It refuses a time to live, unless it is `expirable`.
+    """
     return Operation("Sequencer/Create", into(SequenceInfo, "sequence"), name=name, initial=initial,
-                     increment=increment, min=min, max=max, cycle=cycle, follows_clock=follows_clock)
+                     increment=increment, min=min, max=max, cycle=cycle, follows_clock=follows_clock,
+                     expirable=expirable)
 
 
 def next(name: str, *, create: bool = False) -> Operation[int]:
@@ -39,10 +43,10 @@ def get_sequence(name: str) -> Operation[SequenceInfo]:
 
 
 def alter_sequence(name: str, *, restart: int | None = None, increment: int | None = None, min: int | None = None,
-                   max: int | None = None, cycle: bool | None = None) -> Operation[SequenceInfo]:
-    """Changes the given parameters. `restart` is the next value to allocate."""
+                   max: int | None = None, cycle: bool | None = None, rewind: bool = False) -> Operation[SequenceInfo]:
+    """Changes the given parameters. `restart` is the next value to allocate. `rewind` allows values to repeat."""
     return Operation("Sequencer/Alter", into(SequenceInfo, "sequence"), name=name, restart=restart,
-                     increment=increment, min=min, max=max, cycle=cycle)
+                     increment=increment, min=min, max=max, cycle=cycle, rewind=rewind)
 
 
 def delete_sequence(name: str) -> Operation[int]:

@@ -4,6 +4,7 @@ import * as grpc from "@grpc/grpc-js";
 import type { Credentials, Pem } from "./credentials.js";
 import { amend, checkArgument, fromStatus, PawlError } from "./errors.js";
 import { hostOf, type Node } from "./host-name.js";
+import type { LatestMark } from "./mark.js";
 import type { ClientOptions } from "./options.js";
 import type { Scope } from "./scope.js";
 
@@ -71,7 +72,8 @@ export class Endpoint {
   #client: grpc.Client | undefined;
 
   constructor(
-    readonly node: Node, private readonly credentials: Credentials, proxy: URL | undefined, options: ClientOptions,
+    readonly node: Node, private readonly credentials: Credentials, private readonly mark: LatestMark,
+    proxy: URL | undefined, options: ClientOptions,
   ) {
     const { address } = node;
     const host = hostOf(address);
@@ -100,7 +102,9 @@ export class Endpoint {
   async stream(path: string, request: Buffer, scope: Scope): Promise<grpc.ClientReadableStream<Buffer>> {
     const client = await this.#connect(scope);
     if (client !== this.#client) throw new PawlError("UNREACHABLE", "the connection failed");
-    return client.makeServerStreamRequest(path, unchanged, unchanged, request, this.#metadata());
+    const stream = client.makeServerStreamRequest(path, unchanged, unchanged, request, this.#metadata());
+    stream.on("metadata", (headers: grpc.Metadata) => this.mark.observe(headers));
+    return stream;
   }
 
   /** Calls in flight continue. */
@@ -114,6 +118,7 @@ export class Endpoint {
   #metadata(): grpc.Metadata {
     const metadata = new grpc.Metadata();
     if (this.credentials.authorization) metadata.set("authorization", this.credentials.authorization);
+    this.mark.addTo(metadata);
     return metadata;
   }
 
@@ -145,7 +150,11 @@ export class Endpoint {
     let call: grpc.ClientUnaryCall;
     const response = new Promise<Buffer | PawlError>((resolve) => {
       call = client.makeUnaryRequest(path, unchanged, unchanged, request, this.#metadata(), options,
-        (failure, bytes) => resolve(failure ? fromStatus(failure) : (bytes as Buffer)));
+        (failure, bytes) => {
+          if (failure) this.mark.observe(failure.metadata);
+          resolve(failure ? fromStatus(failure) : (bytes as Buffer));
+        });
+      call.on("metadata", (headers: grpc.Metadata) => this.mark.observe(headers));
     });
     const result = await scope.race(response, () => call.cancel()).catch((error: unknown) => {
       throw error instanceof PawlError ? amend(error, { certainty: "MAY_HAVE_HAPPENED" }) : error;

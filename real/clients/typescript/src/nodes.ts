@@ -3,6 +3,7 @@ import { checkDestination, Credentials } from "./credentials.js";
 import { checkAddress, Endpoint, parseProxy } from "./endpoint.js";
 import { checkArgument, hasCode, isResponse, type PawlError } from "./errors.js";
 import { HostName, hostOf, shuffled, type Node } from "./host-name.js";
+import { LatestMark } from "./mark.js";
 import type { ClientOptions } from "./options.js";
 import { Scope } from "./scope.js";
 import { StateReporter } from "./state.js";
@@ -25,6 +26,7 @@ export class Nodes {
   #firstLookup: Promise<unknown> | undefined;
   #mayConnect = false;
   #failures = 0;
+  readonly #mark = new LatestMark();
   #backoff = new Backoff();
   #reconnectAt = 0;
 
@@ -51,7 +53,7 @@ export class Nodes {
     if (scope.error) return undefined;
     if (!this.#current) {
       this.#reload();
-      this.#open.set(this.#node, new Endpoint(this.#node, this.credentials, this.#proxy, this.options));
+      this.#open.set(this.#node, new Endpoint(this.#node, this.credentials, this.#mark, this.#proxy, this.options));
     }
     return this.#current;
   }

@@ -1,4 +1,3 @@
-import { hasCode } from "./errors.js";
 import type { Input } from "./input.js";
 import type { CallOptions } from "./options.js";
 import type { Transport } from "./transport.js";
@@ -38,13 +37,7 @@ export class Token {
   async #send(steps: Input<wire.Step>[]): Promise<wire.ExecuteReply> {
     const post = (fields: { begin?: boolean; position?: string; transaction?: string }) =>
       this.transport.call(method.execute, { ...this.limits, ...fields, steps });
-    if (this.#parts.length === 0) {
-      return post({ begin: true }).catch(async (error: unknown) => {
-        if (!hasCode(error, "INVALID_ARGUMENT")) throw error;
-        // A node of release 0.4.0 needs a call to begin.
-        return post({ transaction: (await this.transport.call(method.begin, this.limits)).transaction });
-      });
-    }
+    if (this.#parts.length === 0) return post({ begin: true });
     const position = this.#position;
     if (position) {
       this.#position = "";

@@ -74,6 +74,10 @@ spec:
             - --tls-ca=/etc/pawl/tls/ca.crt
             - --tls-cert=/etc/pawl/tls/tls.crt
             - --tls-key=/etc/pawl/tls/tls.key
+            {{- /* The default needs no flag, so that the image of the last release still starts. */}}
+            {{- if ne (.Values.initUser | default "admin") "admin" }}
+            - {{ printf "--init-user=%s" .Values.initUser | quote }}
+            {{- end }}
             {{- end }}
             {{- if .Values.insecure }}
             {{- $service := printf "%s.%s" .Release.Name .Release.Namespace }}

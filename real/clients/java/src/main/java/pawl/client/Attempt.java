@@ -95,6 +95,7 @@ final class Attempt {
     }
 
     private BodySubscriber<byte[]> bodyOf(HttpResponse.ResponseInfo head) {
+        target.mark().observe(head.headers());
         BodySubscriber<byte[]> body = events != null && head.statusCode() == 200
             ? BodySubscribers.fromSubscriber(events, it -> new byte[0])
             : BodySubscribers.ofByteArray();
@@ -175,6 +176,7 @@ final class Attempt {
         if (target.authorization() != null) {
             request.header("Authorization", target.authorization());
         }
+        target.mark().addTo(request);
         return request.build();
     }
 

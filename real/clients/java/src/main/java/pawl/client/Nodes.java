@@ -20,7 +20,7 @@ final class Nodes {
 
     /** The destination of one attempt. */
     record Target(Endpoint.Node node, HttpClient http, Credentials credentials, int generation, boolean isProbe,
-                  long deadline) {
+                  long deadline, LatestMark mark) {
         String url() {
             return node.url();
         }
@@ -43,6 +43,7 @@ final class Nodes {
     private final PawlClientBuilder settings;
     private final Reporter reporter;
     private final HttpClients pools;
+    private final LatestMark mark = new LatestMark();
     private final List<Endpoint> endpoints = new ArrayList<>();
     private final Set<Endpoint.Node> wrongPorts = new HashSet<>();
     private final Signal firstLookup;
@@ -99,7 +100,7 @@ final class Nodes {
             pools.reload();
         }
         var target = new Target(current, pools.poolFor(current.certifiedName()), pools.credentials(), generation,
-            !isResponding, until);
+            !isResponding, until, mark);
         probe = isResponding ? probe : target;
         return Futures.of(Optional.of(target));
     }

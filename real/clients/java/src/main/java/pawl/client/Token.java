@@ -4,8 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import pawl.client.api.BeginReply;
-import pawl.client.api.BeginRequest;
 import pawl.client.api.ExecuteReply;
 import pawl.client.api.ExecuteRequest;
 import pawl.client.api.Step;
@@ -57,7 +55,7 @@ final class Token {
 
     private ExecuteReply send(List<Step> steps) {
         if (parts.isEmpty()) {
-            return sendFirst(steps);
+            return post(new ExecuteRequest().setBegin(true), steps);
         }
         if (!position.isEmpty()) {
             var request = new ExecuteRequest().setPosition(position)
@@ -70,19 +68,6 @@ final class Token {
             overlap++;
         }
         return post(new ExecuteRequest().setTransaction(whole()), steps);
-    }
-
-    private ExecuteReply sendFirst(List<Step> steps) {
-        try {
-            return post(new ExecuteRequest().setBegin(true), steps);
-        } catch (PawlException error) {
-            if (error.code() != ErrorCode.INVALID_ARGUMENT) {
-                throw error;
-            }
-            // A node of release 0.4.0 needs a call to begin.
-            var begun = new BeginReply(sender.apply(new Call(new BeginRequest())));
-            return post(new ExecuteRequest().setTransaction(begun.getTransaction()), steps);
-        }
     }
 
     private ExecuteReply post(ExecuteRequest request, List<Step> steps) {
