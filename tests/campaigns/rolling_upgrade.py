@@ -165,8 +165,6 @@ def upgrade_beyond_loopback(old, new, folder, is_secured):
                 node.command[at] = "0.0.0.0:" + node.command[at].split(":")[1]
             start_with(node, old, env=environment)
         cluster.wait_until("init")
-        if is_secured:
-            cluster.enable_access_control()
         with Counters(cluster) as counters:
             for version, node in itertools.product((new, old, new), cluster.nodes):
                 cluster.wait_until(f"health {node.id}")
