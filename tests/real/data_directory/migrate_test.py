@@ -95,8 +95,9 @@ class InPlace(Migration):
         calls = migrate("", 0)[2]
         self.assertGreaterEqual(len(calls), 4, calls)
         for at, call in enumerate(calls):
-            # The marks can do without the end of the journal.
-            for fault, status in ("kill", -signal.SIGKILL), ("eio", 0 if call.endswith(".segment") else 73):
+            # The marks can do without the end of the journal, and without synced times.
+            is_optional = call.endswith((".segment", "IDENTITY"))
+            for fault, status in ("kill", -signal.SIGKILL), ("eio", 0 if is_optional else 73):
                 with self.subTest(call=call, fault=fault):
                     node, replies, _ = migrate(f"{fault} {calls[:at + 1].count(call)} {call}", status)
                     self.pawld("migrate", node.data)
