@@ -341,7 +341,7 @@ TEST_F(Membership, TwoMachinesWithOneNumberAreNamedBeforeAClusterBegins) {
   EXPECT_TRUE(nodes_[1]->log_comes_to_hold("give it its own --id peer=3")) << logs();
 }
 
-TEST_F(Membership, AClusterMayMoveAsAWhole) {
+TEST_F(Membership, AClusterMayMoveAsAWholeIfTheOperatorSaysSo) {
   for (const int id : {1, 2, 3}) start_with(id, {1, 2, 3});
   for (int i = 1; i <= 5; ++i) EXPECT_EQ(next(1), ":" + std::to_string(i));
   for (const int id : {1, 2, 3}) kill(id);
@@ -350,6 +350,9 @@ TEST_F(Membership, AClusterMayMoveAsAWhole) {
     copy_folder(folder(id) + ".copy", folder(id));
     start(id, {});
   }
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("voting suspended until an operator decides")) << logs();
+  for (const int id : {1, 2, 3}) kill(id);
+  for (const int id : {1, 2, 3}) start(id, {"--confirm", "never"});
   EXPECT_EQ(next(2), ":6");
 }
 
