@@ -51,7 +51,7 @@ struct Sequence {
 };
 
 /// Idempotent: creating it again with equal parameters succeeds. That changes nothing, except that it makes a
-/// sequence permanent which has values left and no time to live.
+/// sequence permanent which has no time to live.
 struct SequenceCreate {
   std::string name;
   SequenceParameters parameters;
