@@ -28,6 +28,12 @@ add_test(NAME proxied_restart_campaign
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/proxied_restart.py --bin ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(proxied_restart_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)
 
+# Without --only, the script runs all twenty orders.
+add_test(NAME ageing_campaign
+         COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/ageing.py --bin ${CMAKE_BINARY_DIR}/bin
+                 --only order-02)
+set_tests_properties(ageing_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 1800)
+
 # ci/compat runs the rows that upgrade from the last release.
 set(shapes ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/shapes.py --bin ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME shapes_test COMMAND ${shapes} --only default-flags)
