@@ -105,8 +105,8 @@ class Table(ImageTest):
             for kind in sorted(set(row.kinds) & set(kinds)):
                 with self.subTest(row.name, kind=kind):
                     self.write_scenario(kind, row)
-                    output = self.sim(f"run s.textproto --no-evidence --holds 0 --oracles-off deterministic {row.flags}",
-                                      code=row.code, says=row.says)
+                    flags = f"--no-evidence --holds 0 --oracles-off deterministic {row.flags}"
+                    output = self.sim(f"run s.textproto {flags}", code=row.code, says=row.says)
                     self.assertRegex(output, rf"\n{LAST_LINES[row.code]}\n\Z")
 
 
@@ -134,12 +134,14 @@ class Members(SimTest):
         command = [*PYTHON, str(HERE / "needs_a_peer.py"), kind, mode]
         client = shlex.join([*PYTHON, str(HERE / "either_kind.py"), "client"])
         programs = {
-            "node": f'workload: "lin-kv" nodes: 3 command: {json.dumps(command)} clients {{ script: "mixed" count: 3 }}',
+            "node": f'workload: "lin-kv" nodes: 3 command: {json.dumps(command)}\n'
+                    'clients { script: "mixed" count: 3 }',
             "server": f'server {{ hosts: ["n0", "n1", "n2"] command: {json.dumps("exec " + shlex.join(command))} }}\n'
                       f'driver {{ workload: "unique-ids" client: {json.dumps("exec " + client)} }}'}
         (self.directory / "s.textproto").write_text(
             f'title: "t" span {{ warmup_ms: 400 faults_ms: 1000 }} timeout_ms: 2000\n{programs[kind]}\n{more}\n'
-            'fault { kind: KILL_PROCESS aim: NOW hosts: "n2" every_ms { min: 600 max: 600 } lasts_ms { min: 9 max: 9 } }')
+            'fault { kind: KILL_PROCESS aim: NOW hosts: "n2" every_ms { min: 600 max: 600 }'
+            ' lasts_ms { min: 9 max: 9 } }')
         return self.sim(f"run s.textproto --no-evidence --holds 0 {flags}", **expected)
 
     def test_each_member_does_its_share_again(self):
