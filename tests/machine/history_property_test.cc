@@ -134,6 +134,8 @@ class Judge {
     const std::string name(sequence_name(request.operation));
     if (const auto* created = std::get_if<Created>(&*outcome)) {
       if (created->is_new) last_[name] = created->sequence;
+      // A create also makes a sequence permanent that a reservation has created.
+      last_[name].parameters.is_permanent = true;
       RC_ASSERT((last_[name] == created->sequence));
     } else if (const auto* reserved = std::get_if<Reserved>(&*outcome)) {
       if (!last_.contains(name))
