@@ -53,7 +53,7 @@ void OperatedRole::run_action_command(const OperatorAction& action) {
                       .holds = action.is_live ? nullptr : holds_});
   faults_.take_struck_request();
   state_.action_command = ActionCommand::Running;
-  // A fault may leave it waiting for ever.
+  // A fault may leave it waiting forever.
   give_up_action_at_ =
       action.is_live && run_.phase() == Phase::Driving ? host_.now() + kLiveAttemptTime.ns : kNoDeadline;
 }

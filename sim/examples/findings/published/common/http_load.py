@@ -1,6 +1,6 @@
 """Usage: http_load.py load|probe METHOD URL
 
-`load` sends the request for ever, each time with a new body. `probe` fails unless it succeeds within 30 seconds.
+`load` sends the request endlessly, each time with a new body. `probe` fails unless it succeeds within 30 seconds.
 """
 
 import http.client
