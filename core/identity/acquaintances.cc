@@ -273,7 +273,10 @@ AddressBook Acquaintances::links() const {
   links.erase(membership_.known().self.node);
   for (const auto& [node, voice] : voices_) {
     const Speaker& speaker = speakers_.at(voice);
-    if (may_call(speaker) && (!is_member(node) || has_moved(node)))
+    // An empty node may have been started with a list of members from before the caller moved.
+    const bool can_readmit = !membership_.has_begun() && is_member(node) && speaker.place &&
+                             has_begun(speaker.greeting.birth.record);
+    if ((may_call(speaker) || can_readmit) && (!is_member(node) || has_moved(node)))
       links.insert_or_assign(node, *speaker.place);
   }
   return links;

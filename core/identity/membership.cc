@@ -47,9 +47,10 @@ Ancestry ancestry_of(const KnownCluster& known) {
   return ancestry;
 }
 
-Membership::Membership(KnownCluster known, Bootstrap bootstrap)
+Membership::Membership(KnownCluster known, Bootstrap bootstrap, Address listens_at)
     : known_(std::move(known)),
       bootstrap_(bootstrap),
+      listens_at_(std::move(listens_at)),
       birth_(known_.self, nodes_in(known_.addresses), known_.record) {
   settle();
 }
@@ -200,7 +201,13 @@ void Membership::hear_members(const raft::MembersSince& told) {
 /// None if there are more than a cluster can have.
 std::optional<AddressBook> Membership::addresses_with_self(const raft::MembersSince& told) const {
   AddressBook addresses = book_of(told.members.addresses);
-  addresses[known_.self.node] = known_.addresses.at(known_.self.node);
+  // The node's own entry in --members may be from before it moved.
+  const auto own = addresses.find(known_.self.node);
+  const bool listens_there =
+      own != addresses.end() && known_.given.contains(own->first) &&
+      (own->second == listens_at_ ||
+       (is_wildcard(listens_at_) && own->second.port == listens_at_.port && !is_wildcard(own->second)));
+  if (!listens_there) addresses[known_.self.node] = known_.addresses.at(known_.self.node);
   if (addresses.size() > kNodesMax) return std::nullopt;
   return addresses;
 }

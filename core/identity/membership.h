@@ -32,8 +32,8 @@ enum class Bootstrap : std::uint8_t {
 
 class Membership {
  public:
-  /// A single node bootstraps at once, unless the bootstrap is held.
-  explicit Membership(KnownCluster known, Bootstrap bootstrap = Bootstrap::Allowed);
+  /// A single node bootstraps at once, unless the bootstrap is held. `listens_at` is the node's --peer.
+  explicit Membership(KnownCluster known, Bootstrap bootstrap = Bootstrap::Allowed, Address listens_at = {});
 
   const KnownCluster& known() const { return known_; }
   const birth::Birth& birth() const { return birth_; }
@@ -101,6 +101,7 @@ class Membership {
 
   KnownCluster known_;
   Bootstrap bootstrap_;
+  Address listens_at_;
   bool has_listened_ = false;
   birth::Order order_ = birth::Order::None;
   birth::Birth birth_;

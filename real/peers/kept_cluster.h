@@ -28,7 +28,7 @@ class KeptCluster {
 
   const identity::KnownCluster& known() const { return known_; }
   const identity::CommandLine& line() const { return line_; }
-  identity::Membership membership() const { return identity::Membership(known_, bootstrap_); }
+  identity::Membership membership() const { return identity::Membership(known_, bootstrap_, line_.peer); }
   FeatureLevel bootstrap_level() const { return bootstrap_level_; }
   /// With what is to be done about it.
   Failure failure_of(identity::Refusal refusal) const;

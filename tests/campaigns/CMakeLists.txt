@@ -31,7 +31,7 @@ set_tests_properties(proxied_restart_campaign PROPERTIES LABELS "real;campaign" 
 # Without --only, the script runs all twenty orders.
 add_test(NAME ageing_campaign
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/ageing.py --bin ${CMAKE_BINARY_DIR}/bin
-                 --only order-02)
+                )
 set_tests_properties(ageing_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 1800)
 
 # ci/compat runs the rows that upgrade from the last release.
