@@ -34,7 +34,7 @@ std::set<std::string> declared_keys(std::span<const BatchedScript> scripts) {
   std::set<std::string> keys;
   for (const BatchedScript& script : scripts)
     for (const std::string& key : script.keys)
-      if (keys.size() < kBatchItemsMax.value()) keys.insert(key);
+      if (scripts.size() == 1 || keys.size() < kBatchItemsMax.value()) keys.insert(key);
   return keys;
 }
 
@@ -174,9 +174,10 @@ SharedCommit commit_together(Rerun& job, std::span<const BatchedScript> scripts,
                              Backend& backend) {
   std::vector<ScriptReply> replies;
   job.run = [&] {
-    Prefetch reads(backend, groups, job.scope.space,
-                   scripts.size() > 1 ? declared_keys(scripts) : std::set<std::string>());
-    return BatchRun(job.scope, groups, reads).run(scripts, replies);
+    Prefetch reads(backend, groups, job.scope, declared_keys(scripts));
+    Draft draft = BatchRun(job.scope, groups, reads).run(scripts, replies);
+    draft.has_several_reads = draft.has_several_reads && reads.request_count() > 1;
+    return draft;
   };
   const auto outcome = run_until_committed(job, backend);
   job.run = {};
@@ -196,10 +197,8 @@ SharedCommit commit_together(Rerun& job, std::span<const BatchedScript> scripts,
   return commit;
 }
 
-/// Smaller batches would not help against these.
-bool is_passing(std::optional<ErrorCode> refusal) {
-  return refusal == ErrorCode::Overloaded || refusal == ErrorCode::NotLeader ||
-         refusal == ErrorCode::ShuttingDown;
+bool is_refused(const SharedCommit& commit) {
+  return commit.refusal && commit.refusal != ErrorCode::ScriptFailed;
 }
 
 }  // namespace
@@ -210,24 +209,26 @@ std::vector<std::expected<Committed, Error>> run_batch(Rerun job, std::span<cons
   SharedCommit commit = commit_together(job, scripts, groups, backend);
   if (!commit.refusal || commit.results.size() == 1) return std::move(commit.results);
 
-  // The first runs alone, because often all are refused, as when the quota is full.
-  std::span<const BatchedScript> suspects = scripts.first(commit.results.size());
-  std::vector<std::expected<Committed, Error>> results =
-      commit_together(job, suspects.first(1), groups, backend).results;
-  const bool has_found_it = !results.front() && results.front().error().code != ErrorCode::ScriptFailed;
-  if (has_found_it || is_passing(commit.refusal)) return results;
-
-  for (suspects = suspects.subspan(1); !suspects.empty();) {
-    commit = commit_together(job, suspects.first((suspects.size() + 1) / 2), groups, backend);
-    if (is_passing(commit.refusal)) break;
+  // The first runs alone, because often all are refused, as when the quota is full. Each refusal that leaves
+  // the rest to the next batch would cost a run of that whole batch, so scripts go on alone for as long as
+  // they are refused.
+  const std::span<const BatchedScript> batch = scripts.first(commit.results.size());
+  std::vector<std::expected<Committed, Error>> results;
+  bool has_found_one = false;
+  for (std::size_t suspects = batch.size(), count = 1; results.size() < batch.size();) {
+    commit = commit_together(job, batch.subspan(results.size(), count), groups, backend);
     if (commit.refusal && commit.results.size() > 1) {
-      suspects = suspects.first(commit.results.size());
-      continue;
+      suspects = commit.results.size();
+    } else {
+      PAWL_SOMETIMES("transaction.refused-script-is-singled-out", is_refused(commit) && !results.empty());
+      results.insert(results.end(), commit.results.begin(), commit.results.end());
+      suspects -= std::min(suspects, commit.results.size());
+      has_found_one = has_found_one || is_refused(commit);
+      // Without a leader each attempt would wait for one.
+      if (commit.refusal == ErrorCode::NotLeader || commit.refusal == ErrorCode::ShuttingDown) break;
+      if (has_found_one ? !is_refused(commit) : suspects == 0) break;
     }
-    PAWL_SOMETIMES("transaction.refused-script-is-singled-out", commit.refusal.has_value());
-    results.insert(results.end(), commit.results.begin(), commit.results.end());
-    suspects = suspects.subspan(commit.results.size());
-    if (commit.refusal && commit.refusal != ErrorCode::ScriptFailed) break;
+    count = has_found_one ? 1 : (suspects + 1) / 2;
   }
   return results;
 }

@@ -66,7 +66,7 @@ void InteractiveCall::begin() {
   read_clock([this] {
     transaction_.work = Optimistic(timestamp_);
     transaction_.idempotency_key = port_->fresh_key();
-    steps_.empty() ? finish() : run_steps();
+    steps_.empty() ? finish() : start_steps();
   });
 }
 
@@ -105,7 +105,24 @@ void InteractiveCall::end_turn() {
 
 void InteractiveCall::execute(std::vector<machine::Step> steps) {
   steps_ = std::move(steps);
+  start_steps();
+}
+
+void InteractiveCall::start_steps() {
+  if (steps_.size() > 2) prefetch_ = SnapshotPrefetch(transaction_.work.first_reads(steps_));
   run_steps();
+}
+
+void InteractiveCall::read(const machine::Query& query) {
+  submit(query, [this, query](const Port::Response& response) {
+    if (const auto status = transaction_.work.supply(response.outcome); !status) return finish(status);
+    const std::optional<machine::Request> request = prefetch_.request_after(query, group_count_);
+    if (!request) return run_steps();
+    submit(*request, [this, request](const Port::Response& fetched) {
+      prefetch_.supply(*request, fetched.outcome);
+      run_steps();
+    });
+  });
 }
 
 void InteractiveCall::run_steps() {
@@ -120,17 +137,19 @@ void InteractiveCall::run_steps() {
     transaction_.work.set_level(port_->feature_level());
     auto progress = transaction_.work.execute(steps_[at], port_->wall());
     if (auto* query = std::get_if<machine::Query>(&progress)) {
-      return submit(std::move(*query), [this](const Port::Response& response) {
-        if (const auto status = transaction_.work.supply(response.outcome); !status) return finish(status);
-        run_steps();
-      });
+      const std::optional<machine::Outcome> fetched = prefetch_.find(*query);
+      if (!fetched) return read(*query);
+      if (const auto status = transaction_.work.supply(*fetched); !status) return finish(status);
+      continue;
     }
     if (const auto* error = std::get_if<Error>(&progress))
       return finish(step_error(at, steps_.size(), *error));
     results_.answers.push_back(std::get<machine::StepAnswer>(std::move(progress)));
     if (const auto* result = std::get_if<machine::StoreResult>(&results_.answers.back()))
       result_bytes_ += encoded_size(*result->result);
-    if (may_be_sequence(steps_[at], results_.answers.back())) return check_for_sequence(at);
+    if (may_be_sequence(steps_[at], results_.answers.back()) &&
+        !prefetch_.is_known_as_no_sequence(name_of(steps_[at]).key))
+      return check_for_sequence(at);
   }
   port_->yield([self = shared_from_this()] { self->run_steps(); });
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/transactions/optimistic.h"
+#include "core/transactions/prefetch.h"
 #include "core/transactions/ticket.h"
 
 namespace pawl::transactions {
@@ -76,7 +77,10 @@ class InteractiveCall : public std::enable_shared_from_this<InteractiveCall> {
   void read_clock(std::function<void()> next);
   void request_turn(std::size_t next);
   void end_turn();
+  void start_steps();
   void run_steps();
+  /// Continues with the same step.
+  void read(const machine::Query& query);
   /// Continues with the next step, unless the key that this one found missing is a sequence.
   void check_for_sequence(std::size_t step);
   void finish_commit(const machine::Outcome& outcome);
@@ -90,6 +94,7 @@ class InteractiveCall : public std::enable_shared_from_this<InteractiveCall> {
   std::uint64_t timestamp_ = 0;
   std::vector<machine::Request> pins_;
   std::vector<machine::Step> steps_;
+  SnapshotPrefetch prefetch_;
   machine::Transacted results_;
   std::size_t result_bytes_ = 0;
 };

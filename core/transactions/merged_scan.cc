@@ -7,7 +7,11 @@ namespace pawl::transactions {
 
 MergedScan::MergedScan(store::ScanKeysRequest request, Overlay overlay)
     : request_(std::move(request)), overlay_(std::move(overlay)) {
-  if (request_.limit == 0) request_.limit = static_cast<std::uint32_t>(store::kPageKeys.value());
+  request_.limit = limit_of(request_);
+}
+
+std::uint32_t MergedScan::limit_of(const store::ScanKeysRequest& request) {
+  return request.limit != 0 ? request.limit : static_cast<std::uint32_t>(store::kPageKeys.value());
 }
 
 store::ScanKeysRequest MergedScan::next_request() const {

@@ -17,6 +17,9 @@ class MergedScan {
   /// The request's limit may exceed that of a stored page.
   MergedScan(store::ScanKeysRequest request, Overlay overlay);
 
+  /// The most entries of a page.
+  static std::uint32_t limit_of(const store::ScanKeysRequest& request);
+
   bool is_complete() const { return is_complete_; }
   store::ScanKeysRequest next_request() const;
   /// Takes the response to next_request(). Returns the range on which the result now also depends.

@@ -1,9 +1,11 @@
 #include "core/transactions/optimistic.h"
 
 #include <algorithm>
+#include <set>
 #include <span>
 
 #include "core/base/check.h"
+#include "core/base/marks.h"
 #include "core/base/tunable.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/responses.h"
@@ -22,6 +24,7 @@ using store::request_as;
 constexpr std::size_t kWorkBytesMax = kTransactionBytesMax - 2 * store::kKeySizeMax;
 constexpr std::size_t kContentBytesMax = 64U << 20U;
 const tunable::Limit kKeptValueBytesMax({"limit.values-of-a-kept-transaction", 4U << 20U, 1, 4});
+const tunable::Limit kKeptWrittenBytesMax({"limit.written-values-of-a-kept-transaction", 48U << 20U, 1, 40});
 /// Not sizeof, which differs between builds.
 constexpr std::size_t kRecordBytes = 640;
 constexpr std::size_t kItemBytes = 320;
@@ -97,11 +100,19 @@ Optimistic::State Optimistic::since(Extent earlier) const {
 }
 
 void Optimistic::forget_large_values() {
-  if (!kKeptValueBytesMax.is_exceeded_by(content_bytes_)) return;
-  for (auto& [name, record] : records_) {
+  const auto forget = [&](Record& record) {
     record.loaded = Loaded::Nothing;
     set_content(record, {}, 0);
+  };
+  // This looks at every record, so it waits until enough has been read since the last time.
+  if (kKeptValueBytesMax.is_exceeded_by(content_bytes_ - std::min(content_bytes_, written_bytes_))) {
+    for (auto& [name, record] : records_)
+      if (record.writes.empty()) forget(record);
+    for (auto& [name, record] : records_)
+      if (kKeptWrittenBytesMax.is_exceeded_by(content_bytes_)) forget(record);
+    written_bytes_ = content_bytes_;
   }
+  kept_bytes_ = content_bytes_;
 }
 
 std::size_t Optimistic::memory_bytes() const {
@@ -126,6 +137,24 @@ Optimistic::Progress Optimistic::execute(const Step& step, WallTime now) {
   else
     scan_.reset();
   return progress;
+}
+
+std::vector<machine::Query> Optimistic::first_reads(std::span<const Step> steps) const {
+  std::vector<machine::Query> reads;
+  std::set<Name> names;
+  const Record unknown;
+  for (const Step& step : steps) {
+    const auto* set = request_as<store::SetKeyRequest>(step);
+    const Name name = name_of(step);
+    if (name.key.empty() || (set != nullptr && set->append_number) || !names.insert(name).second ||
+        is_blind(step) || !check_step(step))
+      continue;
+    const auto record = records_.find(name);
+    if (auto read = next_read(name, record == records_.end() ? unknown : record->second);
+        read && request_as<store::GetKeyRequest>(*read) != nullptr)
+      reads.push_back(*std::move(read));
+  }
+  return reads;
 }
 
 std::expected<machine::StepAnswer, Error> Optimistic::run(
@@ -199,6 +228,8 @@ Optimistic::Progress Optimistic::execute_numbered(store::SetKeyRequest set, Wall
 
 Optimistic::Progress Optimistic::execute_scan(const store::ScanKeysRequest& request, WallTime now) {
   if (auto progress = load_range(request, now)) return *std::move(progress);
+  if (const std::vector<store::KeyValue>& found = scan_->reply().entries; !found.empty())
+    empty_range_ = {request.space, store::range_of(request).start, found.front().key};
   return machine::StepAnswer(store::result({scan_->reply()}));
 }
 
@@ -235,7 +266,7 @@ std::optional<machine::Query> Optimistic::next_read(const Name& name, const Reco
 }
 
 std::optional<Optimistic::Progress> Optimistic::load(const Name& name, Record& record, WallTime now) {
-  if (content_bytes_ > kContentBytesMax) {
+  if (content_bytes_ > kContentBytesMax + kept_bytes_) {
     has_overflowed_ = true;
     return Error{ErrorCode::Exhausted, "the transaction uses more than 64 MiB of values: split it"};
   }
@@ -251,16 +282,25 @@ std::optional<Optimistic::Progress> Optimistic::load(const Name& name, Record& r
 std::optional<Optimistic::Progress> Optimistic::load_range(const store::ScanKeysRequest& request,
                                                            WallTime now) {
   if (!scan_) {
-    const store::KeyRange range = store::range_of(request);
+    store::ScanKeysRequest rest = request;
+    store::KeyRange range = store::range_of(request);
+    if (empty_range_ && empty_range_->space == request.space && empty_range_->start <= range.start &&
+        range.start < empty_range_->end && range.contains(empty_range_->end)) {
+      PAWL_SOMETIMES("transaction.scan-skips-an-empty-range");
+      rest.start = range.start = empty_range_->end;
+    }
     MergedScan::Overlay overlay;
+    // The page ends before any later write, and only a count needs all of them.
+    std::uint64_t room = request.count ? UINT64_MAX : MergedScan::limit_of(request);
     for (auto it = records_.lower_bound({request.space, range.start}); it != records_.end(); ++it) {
       auto& [name, record] = *it;
       if (name.space != request.space || !range.contains(name.key)) break;
       if (record.writes.empty()) continue;
       if (auto progress = load(name, record, now)) return progress;
       overlay[name.key] = record.content.sequence ? std::nullopt : record.content.entry;
+      if (overlay[name.key] && room-- == 0) break;
     }
-    scan_.emplace(request, std::move(overlay));
+    scan_.emplace(std::move(rest), std::move(overlay));
   }
   if (scan_->is_complete()) return std::nullopt;
   store::ScanKeysRequest page = scan_->next_request();
@@ -360,6 +400,9 @@ Optimistic::Status Optimistic::add_writes(const std::vector<Step>& writes) {
     const Name name = name_of(write);
     Record& record = records_[name];
     if (savepoint_) savepoint_->records.try_emplace(name, record);
+    if (empty_range_ && empty_range_->space == name.space && name.key >= empty_range_->start &&
+        name.key < empty_range_->end && request_as<store::DeleteKeyRequest>(write) == nullptr)
+      empty_range_->end = name.key;
     record.needs_current = record.needs_current || needs_current(write);
     if (overwrites(write)) {
       record.overwritten_in = part_;
@@ -392,10 +435,12 @@ void Optimistic::set_content(Record& record, Content content, std::size_t applie
 void Optimistic::set_savepoint() {
   savepoint_ = Savepoint{state_.work.steps.size(), state_.last_number};
   ++part_;
+  empty_range_.reset();
 }
 
 void Optimistic::roll_back() {
   PAWL_CHECK(savepoint_.has_value());
+  empty_range_.reset();
   for (auto& [name, before] : std::exchange(savepoint_->records, {})) {
     Record& record = records_.at(name);
     set_content(record, before.content, before.applied);

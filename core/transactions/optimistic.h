@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -55,7 +56,8 @@ class Optimistic {
   Extent extent() const { return {state_.work.conditions.size(), state_.work.steps.size()}; }
   /// What has been added, without the snapshot.
   State since(Extent earlier) const;
-  /// Between calls, so that the limit on values applies to about one call. They are read again when needed.
+  /// Between calls, so that a kept transaction stays small. The values are read again when needed. Those that
+  /// it has written to go last, because all their writes would have to be repeated.
   void forget_large_values();
   /// An estimate.
   std::size_t memory_bytes() const;
@@ -64,6 +66,9 @@ class Optimistic {
   void set_level(FeatureLevel level) { level_ = level; }
   /// After a Query, pass its outcome to supply() and execute the same step again.
   Progress execute(const machine::Step& step, WallTime now);
+  /// The reads that these steps will begin with, each once, as far as they are of single keys. A caller that
+  /// makes them together passes each outcome to supply() when execute() returns that query.
+  std::vector<machine::Query> first_reads(std::span<const machine::Step> steps) const;
   /// An error ends the step. It is the read's own, or Conflict if the transaction has to start again.
   std::expected<void, Error> supply(const machine::Outcome& outcome);
   /// execute() and supply(), for a caller that can block.
@@ -133,6 +138,12 @@ class Optimistic {
     std::map<Name, Record> records{};
     bool is_affected = false;
   };
+  /// Keys from `start` up to `end` of which a scan has found none, and that no step has written since.
+  struct EmptyRange {
+    std::string space;
+    std::string start;
+    std::string end;
+  };
   using Status = std::expected<void, Error>;
 
   Progress execute_on_name(const machine::Step& step, WallTime now);
@@ -164,11 +175,17 @@ class Optimistic {
   std::map<std::string, std::uint64_t> scan_timestamps_;
   std::optional<machine::Query> pending_read_;
   std::optional<MergedScan> scan_;
+  /// It saves the next scan from passing the same deleted keys again.
+  std::optional<EmptyRange> empty_range_;
   std::optional<Savepoint> savepoint_;
   /// Each savepoint begins another.
   std::uint32_t part_ = 1;
   std::size_t work_bytes_ = 0;
   std::size_t content_bytes_ = 0;
+  /// The part of that which earlier calls have left. It does not count against the limit of a call.
+  std::size_t kept_bytes_ = 0;
+  /// What forget_large_values() last left of it.
+  std::size_t written_bytes_ = 0;
   bool has_overflowed_ = false;
 };
 

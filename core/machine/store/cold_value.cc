@@ -34,6 +34,11 @@ Digest value_digest(const Bytes& value) {
   return value.is_cold() ? cold_part(value).digest : Hasher().add(value.view()).finish();
 }
 
+Digest value_digest(LargeValue& value) {
+  if (!value.digest) value.digest = value_digest(value.bytes);
+  return *value.digest;
+}
+
 std::uint64_t evictable_bytes(std::string_view space, const Version& version) {
   if (!version.large_value() || space.starts_with(kResidentSpacePrefix)) return 0;
   return version.stored_size() - kColdValueBytes;
@@ -47,7 +52,7 @@ const machine::StoreRow* if_evictable(const machine::Row& row) {
 void evict(const std::shared_ptr<LargeValue>& value, machine::StoreRowKey row) {
   Bytes& bytes = value->bytes;
   bytes = Bytes::cold(std::make_shared<const ColdValue>(
-      ColdValue{Bytes::Placeholder(bytes.size()), value_digest(bytes), std::move(row), value}));
+      ColdValue{Bytes::Placeholder(bytes.size()), value_digest(*value), std::move(row), value}));
 }
 
 machine::StoreRow evicted(machine::StoreRow row) {

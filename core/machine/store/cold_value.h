@@ -38,6 +38,8 @@ inline const Bytes& whole_of(const Bytes& cold) {
 
 /// The same whether the value is cold or not.
 Digest value_digest(const Bytes& value);
+/// The same, computed only once.
+Digest value_digest(LargeValue& value);
 /// The memory that evicting the value frees; 0 if it is never evicted.
 std::uint64_t evictable_bytes(std::string_view space, const Version& version);
 /// Null unless the row is a version whose value can be evicted.

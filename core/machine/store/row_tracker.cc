@@ -28,7 +28,7 @@ Digest digest_of_version(std::string_view space, const store::Version& it) {
   Hasher hasher = begin_hash(RowKind::KeyVersion);
   hasher.add(space).add(it.key());
   if (const auto& large = it.large_value()) {
-    const Digest value = store::value_digest(large->bytes);
+    const Digest value = store::value_digest(*large);
     hasher.add(std::uint64_t{large->bytes.size()}).add(value.high).add(value.low);
   } else {
     hasher.add(it.view());

@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "core/base/digest.h"
 #include "core/base/time.h"
 #include "core/machine/locks/operations.h"
 #include "core/machine/store/version_ptr.h"
@@ -51,6 +52,8 @@ struct LargeValue {
   Bytes bytes;
   /// Since the cache last looked.
   bool was_read = false;
+  /// That of `bytes`, once it has been computed. A version with the same bytes takes it over.
+  std::optional<Digest> digest{};
 };
 
 /// A version's contents, for making one. Version describes the fields.

@@ -57,9 +57,10 @@ class KeyUpdate {
     return !value || (current_ != nullptr && current_->view() == value->view());
   }
 
-  /// The value is Bytes or a view.
-  WriteReply&& put(const auto& value, const Lifetime& lifetime) {
+  /// The value is Bytes or a view. `digest` is that of a large value, if it is known.
+  WriteReply&& put(const auto& value, const Lifetime& lifetime, std::optional<Digest> digest = std::nullopt) {
     NewVersion version = Version::make(key_, value, lifetime);
+    if (digest) version->large_value()->digest = digest;
     version->timestamp = writer_.timestamp;
     version->count = 1;
     reply_.revision = writer_.keys.add(space_, std::move(version));
@@ -74,11 +75,14 @@ class KeyUpdate {
     // One transaction may rewrite a value many times, so its own versions do not wait for its end.
     const bool shares_now = patch && current_->is_uncommitted;
     PAWL_SOMETIMES("store.transaction-rewrites-its-own-value", shares_now);
+    const bool keeps_bytes =
+        part.empty() && current_ != nullptr && current_->large_value() && offset <= current_->size();
+    const std::optional<Digest> digest = keeps_bytes ? current_->large_value()->digest : std::nullopt;
     Bytes value;
     if (current_ != nullptr)
       value = shares_now ? keys.take_value(space_, *current_, *patch) : current_->value();
     value.write(offset, part);
-    put(value, lifetime);
+    put(value, lifetime, digest);
     if (patch && !shares_now) keys.note_shared_value(space_, key_, *std::move(patch));
     return std::move(reply_);
   }
