@@ -52,6 +52,11 @@ std::uint32_t places_of(const pb::RepeatedField<std::uint32_t>& counts, std::uin
 NetworkPlan draw_network(const proto::Network& network, Stream& choices) {
   NetworkPlan plan;
   plan.delay_us = one_of("delay", network.delay_us(), plan.delay_us, choices);
+  if (const auto& rates = network.kbit_per_second(); !rates.empty())
+    plan.bytes_per_second =
+        std::uint64_t{
+            rates[static_cast<int>(choices.choose("bandwidth", static_cast<std::uint64_t>(rates.size())))]} *
+        1000 / 8;
   plan.loss_ppm = ppm_one_of("loss", network.loss_permille(), choices, 0);
   plan.duplicate_ppm = ppm_one_of("duplicate", network.duplicate_permille(), choices, 0);
   plan.straggle_ppm = ppm_one_of("straggle", network.straggle_permille(), choices, 0);

@@ -19,6 +19,8 @@ enum class DelayDistribution : std::uint8_t { MostlyShort, Uniform, Exponential 
 
 struct NetworkPlan {
   Range delay_us{200, 2'000};
+  /// Of each link between hosts, in each direction; 0 is unlimited.
+  std::uint64_t bytes_per_second = 0;
   std::uint64_t loss_ppm = 0;
   std::uint64_t duplicate_ppm = 0;
   /// Messages that take a detour of `straggle_ms` and so meet other terms and other lives.

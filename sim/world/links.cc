@@ -57,6 +57,29 @@ Duration Links::draw_delay(Stream& link) {
   return delay + link.millis("net.straggle_ms", plan_.straggle_ms, Quiet::Least);
 }
 
+Links::Crossing Links::cross(HostId from, HostId to, std::uint64_t bytes) {
+  constexpr Duration kNoticeInterval = milliseconds(25);
+  const SimTime now = queue_->now();
+  Load& load = loads_[from.value][to.value];
+  PAWL_STRIKES("fault.message-waits-for-a-busy-link", load.busy_until > now);
+  if (load.busy_until < now) {
+    load.busy_until = now;
+    load.next_notice = now + kNoticeInterval;
+  }
+  load.busy_until = load.busy_until +
+                    nanoseconds(static_cast<std::int64_t>(bytes * 1'000'000'000 / plan_.bytes_per_second));
+  Crossing crossing{load.busy_until - now, {}};
+  for (; load.next_notice < load.busy_until; load.next_notice = load.next_notice + kNoticeInterval)
+    crossing.notices.push_back(std::max(load.next_notice, now) - now);
+  return crossing;
+}
+
+Duration Links::keep_order(HostId from, HostId to, Duration delay) {
+  SimTime& last = loads_[from.value][to.value].last_arrival;
+  last = std::max(last + nanoseconds(1), queue_->now() + delay);
+  return last - queue_->now();
+}
+
 void Links::heal(HostId from, HostId to) {
   PAWL_CHECK(is_cut(from, to));
   if (--cuts_[from.value][to.value] != 0) return;
@@ -91,6 +114,7 @@ void Links::mark_drop(HostId from, HostId to) const {
 void Links::become_perfect() {
   healed_at_ = queue_->now();
   holds_.clear();
+  plan_.bytes_per_second = 0;
   plan_.loss_ppm = 0;
   plan_.duplicate_ppm = 0;
   plan_.straggle_ppm = 0;

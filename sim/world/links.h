@@ -60,7 +60,7 @@ class Links {
   void add_loss(std::uint64_t ppm) { burst_ppm_ += ppm; }
   void remove_loss(std::uint64_t ppm) { burst_ppm_ -= ppm; }
 
-  /// From now on nothing is lost, repeated or late; what is under way arrives soon or never. Cuts stay.
+  /// From now on nothing is lost, repeated, late or slow; what is under way arrives soon or never. Cuts stay.
   void become_perfect();
   const NetworkCounts& counts() const { return counts_; }
 
@@ -76,6 +76,16 @@ class Links {
   /// The choices of a link.
   Stream& choices(HostId from, HostId to);
   Duration draw_delay(Stream& choices);
+  /// A link with a bandwidth carries one message after the other.
+  struct Crossing {
+    /// From now until the message has left the sender.
+    Duration time;
+    /// From now until each moment at which the receiver notices that bytes keep arriving without a pause.
+    std::vector<Duration> notices;
+  };
+  Crossing cross(HostId from, HostId to, std::uint64_t bytes);
+  /// Returns the delay, or a longer one if the link's previous message would arrive later.
+  Duration keep_order(HostId from, HostId to, Duration delay);
   /// How long a message that is sent now must wait before it sets out.
   Duration time_held(HostId from, HostId to, std::string_view type) const;
 
@@ -91,6 +101,12 @@ class Links {
   /// All that cut the link since it was whole.
   PerLink<std::uint8_t> why_cut_{};
   PerLink<Stream*> streams_{};
+  struct Load {
+    SimTime busy_until;
+    SimTime next_notice;
+    SimTime last_arrival;
+  };
+  PerLink<Load> loads_{};
   std::vector<Hold> holds_;
 };
 

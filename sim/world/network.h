@@ -47,12 +47,16 @@ class Network final : public Links {
     bool is_copy = false;
     bool was_held = false;
     bool straggles = false;
+    /// It only tells the receiver that a message is arriving. Traces and counts leave it out.
+    bool is_notice = false;
     /// Of the message, once a checkpoint has asked: a straggler sees many.
     mutable std::optional<Digest> said{};
   };
 
   void healed(HostId from, HostId to) override;
   void plan_delivery(Slot&& slot);
+  /// Returns the delay with the time that the link needs for this message and those before it.
+  Duration add_crossing(const Slot& slot, Duration delay);
   void mark_arrival(const Slot& slot);
   static void add(const Slot& slot, Hasher& hasher);
   std::uint32_t store(Slot&& slot);
@@ -119,8 +123,28 @@ void Network<S>::plan_delivery(Slot&& slot) {
     if (!S::is_reliable(slot.message))
       delay = delay + time_held(slot.from, slot.to, S::type_of(slot.message));
   slot.straggles = delay > microseconds(plan_.delay_us.max);
+  if constexpr (requires { S::bytes_of(slot.message); })
+    if (plan_.bytes_per_second != 0) delay = add_crossing(slot, delay);
   const std::uint32_t place = store(std::move(slot));
   queue_->plan_in(delay, EventKind::Deliver, to, place, 0);
+}
+
+template <System S>
+Duration Network<S>::add_crossing(const Slot& slot, Duration delay) {
+  const std::uint64_t bytes = S::bytes_of(slot.message);
+  if (bytes == 0) return delay;
+  const Crossing crossing = cross(slot.from, slot.to, bytes);
+  if constexpr (requires { S::beginning_of(slot.message); })
+    for (const Duration at : crossing.notices) {
+      const std::uint32_t place = store({.from = slot.from,
+                                         .to = slot.to,
+                                         .message = S::beginning_of(slot.message),
+                                         .sent = slot.sent,
+                                         .is_notice = true});
+      queue_->plan_in(at + microseconds(plan_.delay_us.min), EventKind::Deliver,
+                      static_cast<std::uint8_t>(slot.to.value), place, 0);
+    }
+  return slot.straggles ? crossing.time + delay : keep_order(slot.from, slot.to, crossing.time + delay);
 }
 
 template <System S>
@@ -142,6 +166,7 @@ std::optional<Received<S>> Network<S>::take(std::uint32_t place) {
   std::optional<Received<S>> received(std::in_place, slot.from, std::move(slot.message));
   const bool has_strayed = slot.sent < healed_at_ && healed_at_ != kSimNever &&
                            queue_->now() > healed_at_ + microseconds(plan_.delay_us.max);
+  if (slot.is_notice) return has_strayed ? std::nullopt : std::move(received);
   if (has_strayed) {
     ++counts_.lost;
     lost(slot);

@@ -22,6 +22,8 @@ using Traffic = std::variant<Segment, Message, ClientLine>;
 
 /// One printable line.
 std::string text_of_traffic(const Traffic& traffic);
+/// In bytes, with the headers of IP and TCP.
+std::uint64_t size_on_a_link(const Traffic& traffic);
 /// The evidence leaves these out.
 bool is_bare_acknowledgement(const Traffic& traffic);
 /// The kinds with which the vocabulary of a run with segments begins.
