@@ -53,6 +53,11 @@ inline std::int64_t hybrid_time_of(const Command& command) {
   return std::clamp<std::int64_t>(command.wall.ns, 0, kLast) + logical;
 }
 
+/// The entry's time in microseconds since 1970, by which an archive orders it.
+inline std::uint64_t microsecond_of(const Command& command) {
+  return static_cast<std::uint64_t>(hybrid_time_of(command) / microseconds(1).ns);
+}
+
 /// What the entry says of the moment of its application.
 inline machine::ApplyContext context_of(LogIndex index, const Command& command) {
   return {.index = index,

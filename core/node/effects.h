@@ -90,6 +90,11 @@ struct PeerGone {
   NodeId peer;
 };
 
+/// A message of the peer has been arriving for a while, and is not complete yet. The host says so again and
+/// again, about twice in a heartbeat interval. A host that never says so has fast links.
+struct BytesArriving {
+  NodeId peer;
+};
 /// So many bytes can still be written to this node's disk. A host that never says so has enough.
 struct DiskRoom {
   std::uint64_t bytes = 0;
@@ -147,9 +152,9 @@ struct Retire {};
 /// promised (group/inquiry.h).
 struct ConfirmCopy {};
 
-using Input =
-    std::variant<FromPeer, FromClient, Persisted, RowsPersisted, PeerGone, DiskRoom, RowsRead, GuestHeard,
-                 ChangeMembers, HandOver, EndChange, PeerBack, TimerFired, Retire, ValuesRead, ConfirmCopy>;
+using Input = std::variant<FromPeer, FromClient, Persisted, RowsPersisted, PeerGone, DiskRoom, RowsRead,
+                           GuestHeard, ChangeMembers, HandOver, EndChange, PeerBack, TimerFired, Retire,
+                           ValuesRead, ConfirmCopy, BytesArriving>;
 
 // -- effects --
 
@@ -242,6 +247,8 @@ struct SequenceDeleted {
   std::string name;
   std::int64_t last_value = 0;
   bool is_rewind = false;
+  /// The time of its log entry, in microseconds since 1970.
+  std::uint64_t time_us = 0;
 };
 using Event = std::variant<raft::Event, Applied, Refused, DiskNews, StateDiffers, FolderInQuestion,
                            HoldNotice, SequenceDeleted>;

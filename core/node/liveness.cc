@@ -61,6 +61,10 @@ bool Liveness::hear(NodeId member, Instant now, const Pulse& pulse) {
   return is_news;
 }
 
+void Liveness::hear_bytes(NodeId member, Instant now) {
+  hear(member, now, {.life = of(member).life, .is_busy = true});
+}
+
 Duration Liveness::probation(std::uint32_t doublings) const {
   return timeout_ * (kSteadyTimeouts * (std::int64_t{1} << doublings));
 }

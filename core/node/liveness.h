@@ -23,7 +23,8 @@ struct Pulse {
   bool misses_receiver = false;
   /// As Liveness::reach(). 0: unknown.
   std::uint64_t reach = 0;
-  /// The sender is in the middle of a long step, so its host speaks for it. Only `life` is set besides.
+  /// The sender cannot answer yet: it is in the middle of a long step, or of receiving a long message. Only
+  /// `life` is set besides.
   bool is_busy = false;
   /// Its disk quota is reached, so as a leader it would refuse writes that others may have space for.
   bool is_tight = false;
@@ -55,6 +56,8 @@ class Liveness {
 
   /// True if that is news: the member was taken for dead, or it is another process now.
   bool hear(NodeId member, Instant now, const Pulse& pulse);
+  /// Its next message is still arriving, so it cannot send another. That counts like a busy pulse.
+  void hear_bytes(NodeId member, Instant now);
   /// As raft::Raft::discount.
   void discount(const Stall& stall);
   /// Its connection has ended.

@@ -46,6 +46,7 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
       clocks_(options.raft.self),
       pipelines_(options),
       liveness_(options.raft.election_timeout, options.probation_doublings_max),
+      windows_{LinkWindow(options.raft), LinkWindow(options.raft)},
       placement_(options.raft.members, options.groups, options.replicas),
       disk_(options.disk),
       round_at_(now.monotonic),
@@ -105,6 +106,8 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
     make_rounds(work);
     find_due(now.monotonic);
     step_due(work);
+    for (const LinkWindow* window : {&windows_.proposals, &windows_.forwards})
+      if (const auto ready = window->ready_group(now.monotonic)) make_due(*ready);
     post(work);
     effects.wake_at = std::min(round_at_, liveness_.next_expiry());
     if (!timers_.empty()) effects.wake_at = std::min(effects.wake_at, timers_.top().first);
@@ -129,7 +132,7 @@ void Node::note_step_time(Instant from, Instant until) {
 void Node::step_the_only(std::vector<Input>&& inputs, Work& work) {
   Place& place = places_.front();
   const Instant now = work.now.monotonic;
-  for (const Input& input : inputs) overhear(input, now);
+  for (const Input& input : inputs) overhear(input, work);
   const bool has_rounds = !raft_of(kFirstGroup).settled_members().members.annex.empty() ||
                           disk_quota_.is_reached() || tight_since_ != kNever ||
                           liveness_.has_tight_peer(now) || !options_.zone.empty() ||
@@ -234,7 +237,8 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
                       .peers = &liveness_,
                       .stall = stall_,
                       .group = id,
-                      .read_mail = &work.read_mail};
+                      .read_mail = &work.read_mail,
+                      .windows = &windows_};
   Effects did = place.group.step(work.now, std::move(inputs), work.choices.of_group(id), shared);
   if (work.witness != nullptr) work.witness->after_step(id, did);
   place.wake_at = did.wake_at;

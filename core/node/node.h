@@ -25,6 +25,7 @@
 #include "core/node/disk_quota.h"
 #include "core/node/effects.h"
 #include "core/node/group/group.h"
+#include "core/node/link_window.h"
 #include "core/node/listing.h"
 #include "core/node/liveness.h"
 #include "core/node/pipelines.h"
@@ -101,6 +102,8 @@ class Node {
   const ValueCache& cache() const { return cache_; }
   /// Takes effect with the next step. A node that is never told has no disk quota.
   void set_volume(const Volume& volume) { disk_quota_.set_volume(volume); }
+  /// For an archive; as raft::Raft::keep_entries_after().
+  void keep_entries_after(GroupId id, LogIndex index) { places_[id.value].group.keep_entries_after(index); }
   /// The host has measured the last step. If that was long, it counts neither against the peers nor against
   /// leases.
   void note_step_time(Instant from, Instant until);
@@ -169,7 +172,7 @@ class Node {
   void finish_write(Work& work);
 
   // routing.cc: from inputs to the groups that they are meant for.
-  void overhear(const Input& input, Instant now);
+  void overhear(const Input& input, Work& work);
   void route(Input& input, Work& work);
   void route(FromPeer& input, Work& work);
   void route(NodeId from, const ReadRound& round, Work& work);
@@ -180,6 +183,7 @@ class Node {
   void ask_further_groups(ClientRef client, Listing& listing);
   void take_part_of_listing(ClientReply&& reply, Work& work);
   void take(Persisted input, Instant now);
+  void take(BytesArriving input, Work& work);
   void take(DiskRoom input);
   void take(PeerGone input);
   void take(Retire input);
@@ -225,6 +229,7 @@ class Node {
   std::map<ClientRef, Listing> listings_;
   Pipelines pipelines_;
   Liveness liveness_;
+  LinkWindows windows_;
   /// The members of group 0 of which placement_ was made.
   raft::Configuration placed_by_;
   Placement placement_;

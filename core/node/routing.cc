@@ -28,7 +28,9 @@ bool may_span_roots(const machine::Request& request) {
 }  // namespace
 
 /// Where there is one group, which gets it as it is.
-void Node::overhear(const Input& input, Instant now) {
+void Node::overhear(const Input& input, Work& work) {
+  const Instant now = work.now.monotonic;
+  if (const auto* arriving = std::get_if<BytesArriving>(&input)) take(*arriving, work);
   if (const auto* gone = std::get_if<PeerGone>(&input)) liveness_.lose(gone->peer);
   const auto* mail = std::get_if<FromPeer>(&input);
   if (mail == nullptr) return;
@@ -40,7 +42,7 @@ void Node::route(Input& input, Work& work) {
   std::visit(Overloaded{[&](FromPeer& it) { route(it, work); }, [&](FromClient& it) { route(it, work); },
                         [&](Persisted& it) { take(it, work.now.monotonic); }, [&](DiskRoom& it) { take(it); },
                         [&](PeerGone& it) { take(it); }, [&](Retire& it) { take(it); }, [](TimerFired&) {},
-                        [&](ConfirmCopy& it) { take(it); },
+                        [&](ConfirmCopy& it) { take(it); }, [&](BytesArriving& it) { take(it, work); },
                         [&](RowsPersisted& it) {
                           places_[it.group.value].inputs.emplace_back(it);
                           leave_for_later(it.group);
@@ -178,6 +180,14 @@ void Node::take(Persisted input, Instant now) {
   disk_.persisted(now, input.seq);
   for (; !writers_.empty() && writers_.front().first <= input.seq; writers_.pop_front())
     give(writers_.front().second, Persisted{writers_.front().first});
+}
+
+/// A busy link is not a dead one. The peer hears no answer until its message is complete, so it gets a pulse
+/// instead.
+void Node::take(BytesArriving input, Work& work) {
+  PAWL_SOMETIMES("node.arriving-bytes-count-as-contact");
+  liveness_.hear_bytes(input.peer, work.now.monotonic);
+  mail_to(input.peer, work.effects.send).emplace_back(busy_pulse());
 }
 
 /// Group 0 tells of it. The others learn it with their next step, which leaders need when the disk is full.

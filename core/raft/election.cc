@@ -143,6 +143,8 @@ void Raft::on(NodeId from, const VoteRequest& request, Choices& choices) {
   const bool may_disturb = request.urgency == Urgency::LeadershipTransfer || !hears_a_leader();
   const bool has_all = is_up_to_date(request.last);
   if (request.round == Round::PreVote) {
+    if (auto* follower = std::get_if<Follower>(&role_); follower != nullptr && request.term > hard_.term)
+      follower->has_leader_left = follower->has_leader_left || follower->leader == from;
     const bool granted = request.term > hard_.term && may_disturb && has_all;
     PAWL_SOMETIMES("raft.pre-vote-granted", granted);
     PAWL_SOMETIMES("raft.pre-vote-refused-while-leader-is-heard", !may_disturb);

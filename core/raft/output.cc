@@ -68,7 +68,7 @@ void Raft::compact() {
 
 /// Nobody will ask for what everybody has.
 LogIndex Raft::shared_by_all(LogIndex needless_here) const {
-  const LogIndex safe = std::min(everywhere_, needless_here);
+  const LogIndex safe = std::min({everywhere_, needless_here, kept_after_});
   const std::uint64_t kept = options_.compaction_keep;
   // In steps of a quarter, so that not every write carries a compaction.
   if (safe.value <= log_.base().index.value + kept + kept / 4) {

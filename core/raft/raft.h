@@ -271,6 +271,9 @@ class Raft {
     options_.log_entries_max = entries;
     options_.log_bytes_max = bytes;
   }
+  /// Keeps the entries after `index` as for a member that lacks them, within the limits of the log.
+  void keep_entries_after(LogIndex index) { kept_after_ = index; }
+
   /// All output was taken: what waits to be taken is in no view.
   View view() const;
 
@@ -356,6 +359,7 @@ class Raft {
   void want_part(Progress& follower);
   static bool has_outlived(Progress& follower);
   void spare(Progress& follower);
+  void wait_for_part(Progress& follower, Instant busy_at);
   void send_part(const Leader& leader, Progress& follower);
   void on(NodeId from, const SnapshotReply& reply);
 
@@ -402,6 +406,7 @@ class Raft {
   LogIndex applied_durably_;
   /// Every member has durably everything up to here, as far as this node was told.
   LogIndex everywhere_;
+  LogIndex kept_after_{UINT64_MAX};
 
   RoleState role_;
   /// How long this node waits for a leader this time, drawn anew when it enters a role.

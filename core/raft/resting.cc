@@ -19,8 +19,10 @@ ReadSeq Raft::call_roll() {
 
 void Raft::heard_busy(NodeId member, Instant heard_at) {
   if (auto* leader = std::get_if<Leader>(&role_)) {
-    if (Progress* follower = leader->find(member))
+    if (Progress* follower = leader->find(member)) {
       follower->heard_at = std::max(follower->heard_at, heard_at);
+      wait_for_part(*follower, heard_at);
+    }
     // A successor that has been told will campaign. After further entries it would depose this node and lose.
     auto& transfer = leader->transfer;
     if (transfer && transfer->told && transfer->target == member &&
@@ -43,7 +45,9 @@ void Raft::heard_busy(NodeId member, Instant heard_at) {
     PAWL_SOMETIMES("raft.election-waits-for-a-busy-member");
     election_at_ = heard_at + patience_;
   }
-  if (follower == nullptr || follower->leader != member || heard_at <= follower->heard_at) return;
+  if (follower == nullptr || follower->leader != member || follower->has_leader_left ||
+      heard_at <= follower->heard_at)
+    return;
   PAWL_SOMETIMES("raft.follower-waits-for-a-busy-leader");
   follower->heard_at = heard_at;
   if (election_at_ != kNever) election_at_ = std::max(election_at_, heard_at + patience_);

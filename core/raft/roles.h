@@ -30,6 +30,9 @@ struct Follower {
   IncomingSnapshot arriving{};
   /// The highest commit index that this leader has announced. Used only for status reports.
   LogIndex leader_commit{};
+  /// The leader has asked for a pre-vote, so it has stepped down. Other signs of its life then delay no
+  /// election.
+  bool has_leader_left = false;
 };
 
 /// The answers to a candidate. The first answer of a voter counts.

@@ -42,6 +42,8 @@ struct OutgoingSnapshot {
   std::shared_ptr<const StatePart> content;
   /// When it leaves: at once, and again if no answer came.
   Instant due_at{};
+  /// When it left last; kNever if it has not.
+  Instant sent_at = kNever;
   /// The base of the follower's hollow log: only a state from behind it will do. 0: any.
   LogIndex after{};
 };

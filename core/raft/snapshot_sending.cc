@@ -13,6 +13,8 @@ namespace {
 
 /// In election timeouts, for each step of a follower that is spared. To make a state durable takes seconds.
 constexpr std::int64_t kSparedFor = 20;
+/// A part is sent again after this many election timeouts even on a busy link, because it may have been lost.
+constexpr std::int64_t kPartTimeoutsMax = 40;
 
 }  // namespace
 
@@ -100,8 +102,20 @@ bool Raft::state_read(Instant now, StateRead read) {
   snapshot->content = std::move(read.content);
   snapshot->is_final = read.is_final;
   snapshot->due_at = now_;
+  snapshot->sent_at = kNever;
   spare(*follower);
   return true;
+}
+
+/// A part that is still crossing a slow link must not be sent again, which would only make the link slower.
+void Raft::wait_for_part(Progress& follower, Instant busy_at) {
+  OutgoingSnapshot* snapshot = follower.snapshot();
+  if (snapshot == nullptr || snapshot->content == nullptr || busy_at <= snapshot->sent_at) return;
+  PAWL_SOMETIMES("raft.part-is-awaited-on-a-busy-link");
+  const Duration timeout = options_.election_timeout;
+  snapshot->due_at =
+      std::max(snapshot->due_at, std::min(busy_at + timeout, snapshot->sent_at + timeout * kPartTimeoutsMax));
+  if (follower.spared_until) follower.spared_until = std::max(*follower.spared_until, snapshot->due_at);
 }
 
 void Raft::send_part(const Leader& leader, Progress& follower) {
@@ -116,6 +130,7 @@ void Raft::send_part(const Leader& leader, Progress& follower) {
                                         .members = snapshot.members,
                                         .read = leader.reads.newest()});
   snapshot.due_at = now_ + options_.election_timeout;
+  snapshot.sent_at = now_;
   follower.sent_at = now_;
   follower.request_due = false;
   follower.read_sent = leader.reads.newest();

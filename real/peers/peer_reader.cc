@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/address.h"
+#include "real/base/clock.h"
 #include "real/tls/errors.h"
 
 namespace pawl::real {
@@ -82,6 +83,10 @@ void PeerReader::on_read(std::size_t bytes) {
     end_ -= begin_;
     begin_ = 0;
   }
+  if (end_ == 0 || !sender_ || has_ended_)
+    incomplete_since_ = kNever;
+  else if (incomplete_since_ == kNever || (sink_.is_receiving && sink_.is_receiving(incomplete_since_)))
+    incomplete_since_ = read_monotonic();
 }
 
 bool PeerReader::refuse_client() {

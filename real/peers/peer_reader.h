@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "core/base/ids.h"
+#include "core/base/time.h"
 #include "core/wire/frame.h"
 #include "real/net/wrong_port.h"
 #include "real/tls/stream.h"
@@ -24,6 +25,9 @@ struct PeerReaderSink {
   /// A member introduced itself. The error says why it is not listened to; the connection is closed.
   std::function<std::expected<void, std::string>(NodeId from, wire::Greeting greeting)> greeted;
   std::function<void(wire::ReceivedEnvelope)> received;
+  /// Bytes keep arriving, and have ended in the middle of a frame since that time. Returns whether that
+  /// counts as news.
+  std::function<bool(Instant since)> is_receiving;
   /// The connection is over; `why` is empty if the other side just ended it.
   std::function<void(const std::string& remote, const std::string& why)> ended;
 };
@@ -61,6 +65,8 @@ class PeerReader : public std::enable_shared_from_this<PeerReader> {
   std::string buffer_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
+  /// Since when every read has ended in the middle of a frame, or that was last reported.
+  Instant incomplete_since_ = kNever;
   bool has_ended_ = false;
 };
 

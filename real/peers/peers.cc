@@ -78,6 +78,12 @@ void Peers::on_accepted(tls::Stream stream) {
   PeerReaderSink sink{
       .greeted = [this, number](NodeId, const wire::Greeting& greeting) { return greeted(number, greeting); },
       .received = [this, number](wire::ReceivedEnvelope envelope) { received(number, std::move(envelope)); },
+      .is_receiving =
+          [this, number](Instant since) {
+            const Reader& reader = readers_.at(number);
+            return reader.node == kNobody || reader.is_from_other_cluster || !yield_reason_.empty() ||
+                   host_.note_arriving_bytes(others_.member_at(reader.node), since);
+          },
       .ended = [this, number](const std::string& remote,
                               const std::string& why) { ended(number, remote, why); }};
   auto reader = std::make_shared<PeerReader>(std::move(stream), cluster_, std::move(sink));

@@ -7,6 +7,7 @@ same feature level as --bin, there is nothing to finalize, and the stories about
 
 import argparse
 import concurrent.futures
+import contextlib
 import functools
 import itertools
 import os
@@ -19,6 +20,7 @@ import sys
 import threading
 import typing
 
+from cluster.slow_links import SlowLinks, store_at_once
 from operated import NAMES, Operated, campaign, expect_no_divergence, log_of, probe, require, terminate, wait_for
 
 # Replicas compare state hashes every 1024 entries. Short logs make a returning node need a snapshot.
@@ -154,6 +156,43 @@ def upgrade_and_roll_back(old, new, folder):
         return f"{sum(counters.counts.values())} numbers, none lost or repeated"
 
 
+def upgrade_under_bursts(old, new, folder):
+    """Over links of 40 Mbit/s, where the old version loses its leader. No acknowledged value may be lost."""
+    with (Operated(new.programs, folder, 3, "--groups", "1") as cluster,
+          contextlib.closing(SlowLinks(cluster, 5_000_000)), concurrent.futures.ThreadPoolExecutor(1) as pool):
+        acknowledged, bursts = {}, itertools.count(1)
+
+        def burst(node):
+            number = next(bursts)
+            replies = store_at_once(node, 40, 200_000, str(number))
+            acknowledged.update({key: number for key, reply in enumerate(replies) if reply == "OK"})
+            return replies
+
+        for node in cluster.nodes:
+            start_with(node, old)
+        for node, other in zip(cluster.nodes, cluster.nodes[1:] + cluster.nodes[:1]):
+            cluster.wait_until("health")
+            before = pool.submit(burst, other)
+            terminate(node)
+            before.result()
+            start_with(node, new)
+            burst(other)
+        cluster.wait_until("health")
+        finalizing = pool.submit(cluster.expect, "--timeout 60 upgrade finalize", 0)
+        burst(cluster.leader(60))
+        finalizing.result()
+        for key, number in acknowledged.items():
+            stored = int(probe.ask_once(cluster.nodes[0].resp, "GET", f"large-{key}"))
+            require(stored >= number, f"large-{key} has the value of burst {stored}, although {number} was acknowledged")
+        cluster.wait_until("health")
+        leader = cluster.leader(60)
+        term = cluster.metric(leader, "pawl_term")
+        require(set(burst(leader)) <= {"OK", "OVERLOADED"}, "a write has an unknown outcome after the upgrade")
+        require(cluster.metric(leader, "pawl_term") == term, "a burst has deposed the leader after the upgrade")
+        expect_no_divergence(cluster)
+        return f"{next(bursts) - 1} bursts, and no acknowledged value lost"
+
+
 def upgrade_beyond_loopback(old, new, folder, is_secured):
     """An open cluster keeps its variable, and a secured one needs nothing."""
     environment = os.environ if is_secured else dict(os.environ, PAWLD_INSECURE="1")
@@ -269,7 +308,8 @@ def main():
         old = version_of(arguments.old.resolve(), programs, home / "old")
         new = version_of(programs, programs, home / "new")
         require(old.level <= new.level, f"--old supports feature level {old.level}, and --bin only {new.level}")
-        stories = [five_keep_their_placement, upgrade_and_roll_back, open_cluster_upgrades, secured_cluster_upgrades]
+        stories = [five_keep_their_placement, upgrade_and_roll_back, upgrade_under_bursts, open_cluster_upgrades,
+                   secured_cluster_upgrades]
         if old.level < new.level:
             stories[:0] = old_version_is_refused, rollback_races_finalize
         else:

@@ -37,14 +37,19 @@ void Admission::receive(FromClient& input, StepContext& ctx) {
 }
 
 void Admission::admit(const Dependencies& deps, StepContext& ctx) {
-  if (ctx.arrivals.empty() && held_.empty() && turns_.is_idle()) return;
+  if (ctx.arrivals.empty() && held_.empty() && turns_.is_idle() && large_writes_.count() == 0) return;
   deps.local_reads.take_stale(deps.backlog, ctx);
   const raft::Status status = ctx.raft.status();
-  const bool gives_turns =
-      status.role == raft::Role::Leader && !ctx.lifecycle.is_retiring && !must_hold(status, deps, ctx);
+  const bool is_serving =
+      status.leader != kNobody && !ctx.lifecycle.is_retiring && !must_hold(status, deps, ctx);
+  const bool gives_turns = is_serving && status.role == raft::Role::Leader;
+  // Retries and delayed writes have passed these, so they stay in front.
+  if (large_writes_.count() > 0 && (!is_serving || large_writes_.is_outdated(ctx)))
+    std::ranges::move(large_writes_.clear(ctx), std::back_inserter(held_));
   if ((std::exchange(turns_term_, status.term) != status.term || !gives_turns) && !turns_.is_idle())
     requeue(turns_.clear(ctx));
   take_held(ctx);
+  if (is_serving) large_writes_.order(deps.backlog, ctx);
   if (gives_turns) turns_.order(has_room_to_delay(deps, ctx), ctx);
   const Instant now = ctx.now.monotonic;
   std::erase_if(ctx.arrivals, [&](const Arrival& it) {
@@ -65,6 +70,7 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
     deps.local_reads.take(deps.backlog, ctx);
     for (Arrival& arrival : ctx.arrivals) deps.forwarder.forward(arrival, status, deps.backlog, ctx);
   }
+  large_writes_.note_admitted(deps.backlog, ctx);
 }
 
 void Admission::requeue(std::vector<Arrival> retries) {
@@ -82,7 +88,9 @@ Instant Admission::wake_at(const Dependencies& deps, const StepContext& ctx) con
   if (!turns_.is_idle() &&
       (!ctx.raft.is_leader() || must_hold(ctx.raft.status(), deps, ctx) || !has_room_to_delay(deps, ctx)))
     return ctx.now.monotonic + microseconds(1);
-  return std::min(wake_for_held(deps, ctx), turns_.wake_at(ctx));
+  if (large_writes_.count() > 0 && must_hold(ctx.raft.status(), deps, ctx))
+    return ctx.now.monotonic + microseconds(1);
+  return std::min({wake_for_held(deps, ctx), turns_.wake_at(ctx), large_writes_.wake_at(ctx)});
 }
 
 Instant Admission::wake_for_held(const Dependencies& deps, const StepContext& ctx) const {

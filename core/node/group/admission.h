@@ -8,6 +8,7 @@
 #include "core/node/group/backlog.h"
 #include "core/node/group/ephemeral_keys.h"
 #include "core/node/group/forwarder.h"
+#include "core/node/group/large_writes.h"
 #include "core/node/group/leader_tracker.h"
 #include "core/node/group/leadership_transfer.h"
 #include "core/node/group/leases.h"
@@ -39,10 +40,12 @@ class Admission {
   /// Queues retries ahead of all later requests.
   void requeue(std::vector<Arrival> retries);
 
+  /// Gives the links' room to other writes once requests have been answered.
+  void note_answered(const Backlog& backlog, StepContext& ctx) { large_writes_.note_answered(backlog, ctx); }
   /// When held requests or retries need another step.
   Instant wake_at(const Dependencies& deps, const StepContext& ctx) const;
-  std::uint64_t held_count() const { return held_.size() + turns_.count(); }
-  std::uint64_t held_bytes() const { return held_bytes_ + turns_.bytes(); }
+  std::uint64_t held_count() const { return held_.size() + turns_.count() + large_writes_.count(); }
+  std::uint64_t held_bytes() const { return held_bytes_ + turns_.bytes() + large_writes_.bytes(); }
 
  private:
   static bool must_hold(const raft::Status& status, const Dependencies& deps, const StepContext& ctx);
@@ -55,6 +58,7 @@ class Admission {
   /// only during a transfer.
   void hold(const raft::Status& status, const Dependencies& deps, StepContext& ctx);
 
+  LargeWrites large_writes_;
   Turns turns_;
   /// The term in which turns_ was last used.
   Term turns_term_;

@@ -35,8 +35,9 @@ bool AppliedState::apply(const raft::Entry& entry, Now now, std::vector<machine:
     PAWL_CHECK(outcomes.size() == entry.command->requests.size());
     effects.events.push_back(Applied{entry.index, entry.command->requests.size()});
     report_holds(effects);
-    for (const auto& [name, last_value, is_rewind] : machine_.deleted_sequences())
-      effects.events.emplace_back(SequenceDeleted{name, last_value, is_rewind});
+    for (const auto& [sequence, is_rewind] : machine_.deleted_sequences())
+      effects.events.emplace_back(
+          SequenceDeleted{sequence.name, sequence.current, is_rewind, microsecond_of(*entry.command)});
   }
   PAWL_SOMETIMES("node.applies-a-no-op", entry.command == nullptr);
   index_ = entry.index;

@@ -60,7 +60,9 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
                   .node_clocks = shared.clocks,
                   .disk_allowance = shared.disk_allowance,
                   .group = shared.group,
-                  .read_mail = shared.read_mail};
+                  .read_mail = shared.read_mail,
+                  .peers = shared.peers,
+                  .windows = shared.windows};
   writes_.advance_to(shared.seq);
   // An input can append a configuration, which has not been waiting since the last step.
   time_.note_progress(ctx);
@@ -109,7 +111,7 @@ void Group::dispatch(Input& input, const Liveness* liveness, Choices& choices, S
                         },
                         [&](HandOver it) { transfer_.begin(it.to, liveness, ctx); },
                         [&](EndChange) { raft_.end_change(ctx.now.monotonic); },
-                        [&](PeerBack) { quiescence_.wake_up(); }, [](TimerFired) {},
+                        [&](PeerBack) { quiescence_.wake_up(); }, [](TimerFired) {}, [](BytesArriving) {},
                         [&](ConfirmCopy) { recovery_.confirm_copy(); },
                         [&](Retire) {
                           PAWL_SOMETIMES("node.retires-as-leader", raft_.is_leader());
@@ -247,6 +249,7 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
   leases_.refresh(ctx);
   if (!ctx.arrivals.empty()) quiescence_.on_requests(ctx);
   if (std::ranges::any_of(ctx.arrivals, may_need_recent_history)) state_.expect_readers(time_.read(now));
+  admission_.note_answered(backlog(), ctx);
   admission_.admit(admission_dependencies(), ctx);
   ReadIndexes::ask_voters(ctx);
   leases_.expire(disk(), ctx);
@@ -305,6 +308,7 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
   writes_.persist(std::move(output.write), state_, disk_, quiescence_.is_quiescent(), ctx);
   loader_.finish(ctx);
   if (!quiescence_.is_quiescent()) raft_.reuse(output);
+  admission_.note_answered(backlog(), ctx);
   if (ctx.refused > 0) ctx.effects.events.push_back(Refused{ctx.refused});
   ctx.effects.wake_at = std::min(ctx.effects.wake_at, wake_at(output.wake_at, ctx));
 }

@@ -61,6 +61,8 @@ struct Shared {
   GroupId group{};
   /// Null: reads use only Raft's messages and forwarding.
   ReadMail* read_mail = nullptr;
+  /// Null: no write waits for the links.
+  LinkWindows* windows = nullptr;
 };
 
 class Group {
@@ -101,6 +103,7 @@ class Group {
   Resources usage() const;
   Resources limits() const { return limits_in(options_); }
   void set_limits(const Resources& limits);
+  void keep_entries_after(LogIndex index) { raft_.keep_entries_after(index); }
 
  private:
   void dispatch(Input& input, const Liveness* liveness, Choices& choices, StepContext& ctx);

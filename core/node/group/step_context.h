@@ -16,6 +16,7 @@
 
 namespace pawl::node {
 
+struct LinkWindows;
 class Timekeeper;
 class ValueLoader;
 
@@ -55,6 +56,8 @@ struct StepContext {
   DiskAllowance disk_allowance{};
   GroupId group{};
   ReadMail* read_mail = nullptr;
+  const Liveness* peers = nullptr;
+  LinkWindows* windows = nullptr;
 
   std::vector<Arrival> arrivals{};
   /// Reads that must go through the log or to the leader, for the next step.
