@@ -11,4 +11,7 @@ namespace pawl {
 /// counts as the start of that year.
 std::string utc_second_after(WallTime time);
 
+/// The same for a time in microseconds since 1970, exactly, such as "2030-01-31T14:04:00.250000Z".
+std::string utc_microsecond(std::uint64_t time_us);
+
 }  // namespace pawl

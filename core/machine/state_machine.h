@@ -110,8 +110,8 @@ class StateMachine {
   std::vector<FreedHold> take_freed_holds() { return std::exchange(freed_holds_, {}); }
 
   struct DeletedSequence {
-    std::string name;
-    std::int64_t last_value = 0;
+    /// As it was before the change. `current` is its last value.
+    Sequence sequence;
     /// An alteration has set the sequence back, and it still exists.
     bool is_rewind = false;
   };

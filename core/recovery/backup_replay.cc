@@ -29,22 +29,30 @@ Result<> BackupReplay::add_row(std::string_view key, std::string_view value) {
 Result<> BackupReplay::add_entry(std::string_view bytes) {
   const auto entry = wire::decode_entry(bytes);
   if (!entry) return std::unexpected(entry.error().detail);
-  const Command* command = entry->command.get();
-  if (entry->index != last_.index.next() || (command != nullptr && command->now < time_))
+  if (!cut_ && entry->command && commits_hold(*entry->command, barrier_.hold_in(machine_))) cut_ = current();
+  return apply(*entry);
+}
+
+Result<> BackupReplay::apply(const raft::Entry& entry) {
+  const Command* command = entry.command.get();
+  if (entry.index != last_.index.next() || (command != nullptr && command->now < time_))
     return std::unexpected("log entries are out of order");
   if (command != nullptr) {
-    if (!cut_ && commits_hold(*command, barrier_.hold_in(machine_))) cut_ = current();
     time_ = command->now;
-    const auto applied =
-        apply_entry(machine_, context_of(entry->index, *command), command->requests, values_);
+    const auto applied = apply_entry(machine_, context_of(entry.index, *command), command->requests, values_);
     if (!applied) return std::unexpected(applied.error());
   }
-  last_ = {entry->term, entry->index};
+  last_ = {entry.term, entry.index};
+  return {};
+}
+
+Result<> BackupReplay::check_hash(std::string_view hash) const {
+  if (state_hash(machine_) != hash) return std::unexpected("state hash mismatch");
   return {};
 }
 
 Result<BackupReplay::Cut> BackupReplay::finish(std::string_view hash, std::uint64_t group_count) {
-  if (state_hash(machine_) != hash) return std::unexpected("state hash mismatch");
+  if (const auto checked = check_hash(hash); !checked) return std::unexpected(checked.error());
   PAWL_SOMETIMES("restore.log-of-a-backup-goes-beyond-the-cut", cut_.has_value());
   if (cut_) return *std::move(cut_);
   // A single group is consistent after any entry. Otherwise End has overtaken the Finish of Cut.

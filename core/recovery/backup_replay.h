@@ -27,9 +27,14 @@ class BackupReplay {
   Result<> add_entry(std::string_view bytes);
   Result<Cut> finish(std::string_view hash, std::uint64_t group_count);
 
- private:
+  // An archive's replay uses these to go on beyond the backup.
+  Result<> apply(const raft::Entry& entry);
+  Result<> check_hash(std::string_view hash) const;
   Cut current() const;
+  LogIndex last_index() const { return last_.index; }
+  const machine::StateMachine& machine() const { return machine_; }
 
+ private:
   Barrier barrier_;
   raft::LogPosition last_;
   ClusterTime time_;

@@ -52,6 +52,18 @@ bool commits_hold(const Command& command, std::uint64_t hold) {
          });
 }
 
+bool has_writes(const Command& command) {
+  const auto is_write = [](const machine::Request& it) {
+    if (const auto* prepare = commit::request_as<commit::Prepare>(it))
+      return !commit::is_barrier(*prepare->part);
+    if (const auto* transaction = std::get_if<machine::Transaction>(&it.operation))
+      return !commit::is_barrier(*transaction);
+    return !std::holds_alternative<machine::CommitOperation>(it.operation);
+  };
+  const auto& others = command.requests.others();
+  return command.requests.size() > others.size() || std::ranges::any_of(others, is_write);
+}
+
 std::string state_hash(const machine::StateMachine& machine) { return hex_of(machine.digest()); }
 
 }  // namespace pawl::recovery

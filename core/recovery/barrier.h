@@ -31,6 +31,9 @@ class Barrier {
 /// Whether the entry commits the hold with this number.
 bool commits_hold(const Command& command, std::uint64_t hold);
 
+/// Whether the entry has a request that is neither a barrier nor the completion of an earlier request.
+bool has_writes(const Command& command);
+
 /// For BackupPart.state_hash, once the End barrier is applied.
 std::string state_hash(const machine::StateMachine& machine);
 

@@ -5,6 +5,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/member_id.h"
+#include "core/base/utc_text.h"
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/raft/quorum.h"
@@ -56,12 +57,20 @@ Result<> set_suspensions(Recovered& recovered, std::vector<store::SetKeyRequest>
 }
 
 /// Lost writes may have used any name, so these hold for all groups even if only one lacks writes.
-Result<> add_suspensions(Recovered& recovered, ValueStore& values) {
+Result<> add_suspensions(Recovered& recovered, const LaterValues& later, ValueStore& values) {
   if (recovered.stale.empty()) return {};
   std::vector<store::SetKeyRequest> keys{{.key = kNewSequences}, {.key = kNewSpaces}};
   if (recovered.lease_ms > 0) keys.push_back({.key = kLockGrants, .ttl_ms = recovered.lease_ms});
-  if (has_keys_in(recovered.states, store::kKeyCounters)) keys.push_back({.key = kSequentialKeys});
-  if (has_keys_in(recovered.states, store::kStreamSpace)) keys.push_back({.key = kStreamAppends});
+  const auto is_used = [&](std::string_view space) {
+    return has_keys_in(recovered.states, space) || has_keys_in(later.states, space);
+  };
+  if (is_used(store::kKeyCounters)) keys.push_back({.key = kSequentialKeys});
+  if (is_used(store::kStreamSpace)) keys.push_back({.key = kStreamAppends});
+  // An empty value replaces that of an earlier restore.
+  if (later.complete_us != 0)
+    keys.push_back({.key = kArchiveEnd, .value = Bytes(utc_microsecond(later.complete_us))});
+  else if (has_keys_in(recovered.states, kSuspensionSpace))
+    keys.push_back({.key = kArchiveEnd});
   return set_suspensions(recovered, std::move(keys), values);
 }
 
@@ -80,18 +89,24 @@ Result<> record_mark(Recovered& recovered, const SequenceSuspension& suspension,
 /// Applies lost_writes.h to states whose holds are settled. Groups that are as of one instant already agree
 /// on every range.
 Result<> prevent_repeats(Recovered& recovered, bool is_one_instant, const RebuildOptions& options,
-                         ValueStore& values) {
+                         const LaterValues& later, ValueStore& values) {
   if (recovered.stale.empty() && !recovered.has_copies && !options.epoch) return {};
   const DataAge age =
       age_of(recovered.states, options.now, options.taken_at, is_one_instant, recovered.has_copies);
-  const auto base = choose_counter_base(recovered.states, age, options.epoch);
+  auto base = choose_counter_base(recovered.states, age, options.epoch);
+  if (base && !later.states.empty())
+    if (auto later_base = choose_counter_base(later.states, age, options.epoch);
+        !later_base || *later_base > *base)
+      base = std::move(later_base);
   if (!base) return std::unexpected(base.error());
   recovered.counter_base = *base;
   const SequenceSuspension suspension{find_mark(recovered.states.front()), *base, options.skip,
                                       recovered.level};
   if (auto recorded = record_mark(recovered, suspension, values); !recorded) return recorded;
   if (!is_one_instant) reconcile_ranges(recovered.states);
-  restart_history(recovered.states, std::max(*base, revision_bound(recovered.states, age)));
+  restart_history(recovered.states,
+                  std::max({*base, revision_bound(recovered.states, age), revision_bound(later.states, age),
+                            later.highest_revision + 1}));
   for (std::size_t id = 0; id < recovered.states.size(); ++id) {
     GroupState& state = recovered.states[id];
     const bool is_stale = recovered.stale.contains(id);
@@ -168,17 +183,20 @@ void add_groups_with_dropped_parts(Recovered& recovered) {
 }  // namespace
 
 Result<Recovered> restore(std::vector<GroupState> states, FeatureLevel level, const RebuildOptions& options,
-                          ValueStore& values) {
+                          ValueStore& values, const LaterValues& later) {
   Recovered recovered;
   recovered.states = std::move(states);
   recovered.level = std::max(level, kOldestLevel);
   for (std::size_t group = 0; group < recovered.states.size(); ++group) recovered.stale.insert(group);
   recovered.lease_ms = lock_suspension_ms(recovered.states, options);
+  if (!later.states.empty())
+    recovered.lease_ms = std::max(recovered.lease_ms, lock_suspension_ms(later.states, options));
   auto holds = settle_holds(recovered.states, {}, values);
   if (!holds) return std::unexpected(holds.error());
   recovered.holds = *std::move(holds);
-  Result<> done = add_suspensions(recovered, values);
-  if (done) done = prevent_repeats(recovered, /*is_one_instant=*/true, options, values);
+  later.raise_sequences(recovered.states);
+  Result<> done = add_suspensions(recovered, later, values);
+  if (done) done = prevent_repeats(recovered, /*is_one_instant=*/true, options, later, values);
   if (!done) return std::unexpected(done.error());
   return recovered;
 }
@@ -211,8 +229,8 @@ Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions&
   PAWL_SOMETIMES("restore.no-write-is-missing", recovered.stale.empty());
   PAWL_SOMETIMES("restore.only-some-groups-lack-writes",
                  !recovered.stale.empty() && recovered.stale.size() < recovered.states.size());
-  Result<> done = add_suspensions(recovered, values);
-  if (done) done = prevent_repeats(recovered, /*is_one_instant=*/false, options, values);
+  Result<> done = add_suspensions(recovered, {}, values);
+  if (done) done = prevent_repeats(recovered, /*is_one_instant=*/false, options, {}, values);
   if (!done) return std::unexpected(done.error());
   return recovered;
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/recovery/later_values.h"
 #include "core/recovery/recovered_store.h"
 #include "core/recovery/survivor.h"
 
@@ -60,9 +61,9 @@ struct Recovered {
   std::uint64_t keys = 0;
 };
 
-/// `states` are those of BackupReplay, by group.
+/// `states` are those of BackupReplay, by group. `later` is what an archive knows beyond them.
 Result<Recovered> restore(std::vector<GroupState> states, FeatureLevel level, const RebuildOptions& options,
-                          ValueStore& values);
+                          ValueStore& values, const LaterValues& later = {});
 
 /// By group, for a new cluster whose data is on `self`. The other nodes start empty, and are readmitted like
 /// members with new disks; the other groups follow group 0.

@@ -28,6 +28,10 @@ inline constexpr std::array kSuspensions{kNewSequences, kNewSpaces, kLockGrants,
 /// it from an exhausted one: that is the **mark**, which this key holds in decimal.
 inline constexpr const char* kKnownSequences = "sequences";
 
+/// After a restore from an archive, this key has the time up to which the archive was complete, in RFC 3339.
+/// It suspends nothing.
+inline constexpr const char* kArchiveEnd = "archive-end";
+
 /// 0 if the value is no mark.
 inline std::uint64_t parse_mark(std::string_view value) {
   std::uint64_t mark = 0;

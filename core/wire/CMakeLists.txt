@@ -1,6 +1,6 @@
 # What lies on the wire and on disks: .proto files, their mapping to core types, frames, rows.
 
-set(protos activity auth backup birth call_options cluster commit entry error operation pawl peer row store transactions
+set(protos activity archive auth backup birth call_options cluster commit entry error operation pawl peer row store transactions
            locks/api locks/operations sequences/api sequences/operations store/keys store/ranges store/rules store/streams)
 foreach(proto IN LISTS protos)
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/${proto}.proto)

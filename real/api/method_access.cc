@@ -32,10 +32,11 @@ StreamHandler guard_stream(const StreamHandler& handler, const Gateway::Rule& ru
 }
 
 template <class Handler>
-Handler audited(const Handler& handler, const std::string& action) {
-  return [handler, action](Gateway& gateway, const CallContext& context, auto&&... rest) {
-    if (const auth::UserPtr user = gateway.access().recall(*context.login).value_or(nullptr))
-      gateway.access().audit().action(user.get(), action);
+Handler audited(const Handler& handler, const std::string& action, bool is_repeated = false) {
+  return [handler, action, is_repeated](Gateway& gateway, const CallContext& context, auto&&... rest) {
+    const auth::UserPtr user = gateway.access().recall(*context.login).value_or(nullptr);
+    auth::Audit& audit = gateway.access().audit();
+    if (user && !(is_repeated && audit.was_logged_lately(*user, action))) audit.action(user.get(), action);
     return handler(gateway, context, std::forward<decltype(rest)>(rest)...);
   };
 }
@@ -55,7 +56,8 @@ void restrict_access(Method& method) {
     // They do work of their own before their first request.
     method.unary = guard_unary(method.unary, auth::require_user);
   } else {
-    method.unary = guard_unary(audited(method.unary, action), rule);
+    // An archiver calls several times a second.
+    method.unary = guard_unary(audited(method.unary, action, service == "Backups"), rule);
   }
 }
 

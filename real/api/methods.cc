@@ -195,16 +195,37 @@ Cancel serve_backup(Gateway& gateway, const CallContext& /*context*/, const Mess
   return [] {};
 }
 
-void serve_backup_record(Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
-  gateway.status(context, [&gateway, cluster = static_cast<v1::RecordBackupRequest&>(*request).cluster_name(),
+/// Calls `serve` on the host's loop, if the request names this node's cluster.
+template <class Request, class Serve>
+void serve_for_own_cluster(Gateway& gateway, const CallContext& context, const Message& message,
+                           Respond respond, Serve serve) {
+  gateway.status(context, [&gateway, request = static_cast<const Request&>(message), serve,
                            respond = std::move(respond)](const std::expected<NodeStatus, Error>& status) {
     const auto refuse = [&](Error error) { respond(std::unexpected(wire::ApiError{std::move(error), {}})); };
     if (!status || gateway.backups() == nullptr) return refuse(still_starting());
-    if (cluster.empty() || cluster != status->lineage.cluster)
+    if (request.cluster_name().empty() || request.cluster_name() != status->lineage.cluster)
       return refuse({ErrorCode::InvalidArgument, "cluster_name is not that of this node's cluster"});
-    gateway.backups()->last_backup().record_now();
-    respond(std::make_unique<v1::RecordBackupReply>());
+    serve(*gateway.backups(), *status, request, respond);
   });
+}
+
+void serve_backup_record(Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
+  serve_for_own_cluster<v1::RecordBackupRequest>(
+      gateway, context, *request, std::move(respond),
+      [](backup::Source& source, const NodeStatus&, const v1::RecordBackupRequest& it, const Respond& done) {
+        if (it.archived_indexes().empty())
+          source.last_backup().record_now();
+        else
+          source.log_server().record(it);
+        done(std::make_unique<v1::RecordBackupReply>());
+      });
+}
+
+void serve_log_read(Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
+  serve_for_own_cluster<v1::ReadLogRequest>(
+      gateway, context, *request, std::move(respond),
+      [](backup::Source& source, const NodeStatus& status, const v1::ReadLogRequest& it,
+         const Respond& done) { source.log_server().read(status, it, done); });
 }
 
 /// Handlers are found by request type. Only a method that is not a single operation of the node needs its
@@ -222,6 +243,7 @@ UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
       {v1::ListSpacesRequest::descriptor(), serve_list_spaces},
       {v1::ActivityRequest::descriptor(), serve_activity},
       {v1::RecordBackupRequest::descriptor(), serve_backup_record},
+      {v1::ReadLogRequest::descriptor(), serve_log_read},
   };
   const pb::Descriptor* input = method.input_type();
   const pb::Descriptor* output = method.output_type();

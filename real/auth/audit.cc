@@ -16,6 +16,15 @@ void Audit::action(const User* user, std::string_view what, const std::optional<
              failure ? name(failure->code) : "accepted");
 }
 
+bool Audit::was_logged_lately(const User& user, const std::string& what) {
+  const std::lock_guard lock(mutex_);
+  if (const Instant now = read_monotonic(); now >= repeated_until_) {
+    repeated_until_ = now + seconds(3600);
+    repeated_actions_.clear();
+  }
+  return !repeated_actions_.emplace(user.name, what).second;
+}
+
 void Audit::denial(const Error& error, std::string_view address) {
   // A node that cannot confirm its policy is unavailable, and has denied nothing.
   if (error.code == ErrorCode::NotLeader) return;

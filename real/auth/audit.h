@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
+#include <set>
 
 #include "core/base/error.h"
 #include "real/auth/policy.h"
@@ -18,6 +19,8 @@ class Audit {
   /// Nothing is logged before this.
   void open(const Log& log);
   void action(const User* user, std::string_view what, const std::optional<Error>& failure = std::nullopt);
+  /// For an action that a program repeats all the time. Returns false once an hour for each user and action.
+  bool was_logged_lately(const User& user, const std::string& what);
   /// Rate-limited. The next line counts the denials that were left out.
   void denial(const Error& error, std::string_view address);
   std::uint64_t refused_logins() const { return refused_logins_; }
@@ -29,6 +32,8 @@ class Audit {
   std::mutex mutex_;
   std::optional<Log> log_;
   LineBudget denials_{10};
+  std::set<std::pair<std::string, std::string>> repeated_actions_;
+  Instant repeated_until_;
 };
 
 }  // namespace pawl::real::auth

@@ -13,8 +13,6 @@
 #include "core/base/feature_level.h"
 #include "core/base/groups.h"
 #include "core/base/limits.h"
-#include "core/wire/crc32c.h"
-#include "core/wire/fixed_width.h"
 #include "real/disk/durable_file.h"
 
 namespace pawl::real::backup {
@@ -22,18 +20,8 @@ namespace {
 
 constexpr std::string_view kSignature = "pawl-backup ";
 constexpr std::string_view kFirstLine = "pawl-backup 1\n";
-/// The part's length and the running checksum.
-constexpr std::size_t kFrameHeadBytes = 8;
-constexpr std::uint64_t kFrameBytesMax = 256U << 20U;
 /// One large sync at the end would stall a node that shares the disk.
 constexpr std::uint64_t kSyncBytes = 1U << 20U;
-
-/// Fewer bytes at the end of the file, or after an error.
-std::string read_bytes(const File& file, std::size_t count) {
-  std::string bytes(count, '\0');
-  bytes.resize(std::fread(bytes.data(), 1, count, file.get()));
-  return bytes;
-}
 
 bool may_replace(const std::string& path) {
   std::error_code ignored;
@@ -64,19 +52,6 @@ std::expected<File, Failure> open_backup(const std::string& path, bool is_standa
                   : " is not a file from `pawl backup`; if it is compressed or encrypted, unpack it first")});
 }
 
-std::expected<std::string, std::string> read_frame(const File& file, std::uint32_t& checksum) {
-  const std::unexpected<std::string> truncated("the file is truncated");
-  const std::string head = read_bytes(file, kFrameHeadBytes);
-  if (head.size() < kFrameHeadBytes) return truncated;
-  const std::uint64_t size = wire::read_little(head, 0, 4);
-  if (size > kFrameBytesMax) return std::unexpected("invalid length");
-  std::string bytes = read_bytes(file, size);
-  if (bytes.size() < size) return truncated;
-  checksum = wire::crc32c(checksum, bytes);
-  if (checksum != wire::read_little(head, 4, 4)) return std::unexpected("checksum mismatch");
-  return bytes;
-}
-
 }  // namespace
 
 Checked Contents::add(const v1::BackupPart& part, std::uint64_t bytes) {
@@ -88,6 +63,7 @@ Checked Contents::add(const v1::BackupPart& part, std::uint64_t bytes) {
         !is_name)
       return std::unexpected("invalid header");
     stages_.resize(header_.groups());
+    last_indexes_.resize(header_.groups());
     return {};
   }
   if (part.has_header() || part.group() >= stages_.size())
@@ -96,6 +72,7 @@ Checked Contents::add(const v1::BackupPart& part, std::uint64_t bytes) {
   if (stage == Stage::Complete || part.has_checkpoint() != (stage == Stage::Absent) ||
       (stage == Stage::Entries && !part.rows().empty()))
     return std::unexpected("parts are out of order");
+  last_indexes_[part.group()] += part.checkpoint().index() + static_cast<std::uint64_t>(part.entries_size());
   stage = std::max(stage, part.entries().empty() ? Stage::Rows : Stage::Entries);
   if (part.state_hash().empty()) return {};
   stage = Stage::Complete;
@@ -105,9 +82,9 @@ Checked Contents::add(const v1::BackupPart& part, std::uint64_t bytes) {
 
 std::uint64_t Contents::bytes() const { return kFirstLine.size() + frame_bytes_; }
 
-std::string Contents::time() const {
+std::string time_of(const v1::BackupHeader& header) {
   constexpr std::int64_t kEndOfYear9999 = 253'402'300'799;
-  return fmt::format("{:%FT%TZ}", fmt::gmtime(std::clamp<std::int64_t>(header_.time(), 0, kEndOfYear9999)));
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(std::clamp<std::int64_t>(header.time(), 0, kEndOfYear9999)));
 }
 
 FileWriter::~FileWriter() {
@@ -140,10 +117,7 @@ std::expected<void, Failure> FileWriter::append(const v1::BackupPart& part) {
                                                       : contents_.add(part, bytes.size());
   if (!added)
     return std::unexpected(Failure{kExitUnavailable, "a node sent an invalid backup: " + added.error()});
-  checksum_ = wire::crc32c(checksum_, bytes);
-  wire::append_little(unwritten_, bytes.size(), 4);
-  wire::append_little(unwritten_, checksum_, 4);
-  unwritten_ += bytes;
+  append_frame(unwritten_, bytes, checksum_);
   if (part.has_header()) return {};
   return write(std::exchange(unwritten_, {}));
 }

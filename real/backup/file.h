@@ -10,12 +10,16 @@
 #include <vector>
 
 #include "core/wire/backup.pb.h"
+#include "real/backup/frames.h"
 #include "real/base/failure.h"
 
 namespace pawl::real::backup {
 
 /// The error says what is wrong with a part.
 using Checked = std::expected<void, std::string>;
+
+/// When the backup began, as in RFC 3339.
+std::string time_of(const v1::BackupHeader& header);
 
 /// Checks the order of a backup's parts, and sums them up.
 class Contents {
@@ -26,22 +30,18 @@ class Contents {
   std::uint64_t bytes() const;
   std::uint64_t complete_groups() const { return complete_groups_; }
   bool is_complete() const { return !stages_.empty() && complete_groups_ == stages_.size(); }
-  /// When the backup began, as in RFC 3339.
-  std::string time() const;
+  /// By group, the index of the last entry so far.
+  const std::vector<std::uint64_t>& last_indexes() const { return last_indexes_; }
 
  private:
   enum class Stage : std::uint8_t { Absent, Rows, Entries, Complete };
 
   v1::BackupHeader header_;
   std::vector<Stage> stages_;
+  std::vector<std::uint64_t> last_indexes_;
   std::uint64_t complete_groups_ = 0;
   std::uint64_t frame_bytes_ = 0;
 };
-
-struct CloseFile {
-  void operator()(std::FILE* file) const { std::fclose(file); }
-};
-using File = std::unique_ptr<std::FILE, CloseFile>;
 
 /// The path that stands for standard output or input.
 inline constexpr std::string_view kStandardStream = "-";

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/recovery/backup_replay.h"
+#include "real/backup/archive_directory.h"
 
 namespace pawl::real::backup {
 namespace {
@@ -47,8 +48,23 @@ std::expected<Replayed, Failure> replay_backup(const std::string& path, ValueSpi
   });
   if (const auto& failure = spill.failure()) return std::unexpected(*failure);
   if (!contents) return std::unexpected(contents.error());
-  result.contents = *std::move(contents);
+  constexpr std::int64_t kSecondsMax = INT64_MAX / seconds(1).ns;
+  result.header = contents->header();
+  result.time_us =
+      static_cast<std::uint64_t>(std::clamp<std::int64_t>(result.header.time(), 0, kSecondsMax)) * 1'000'000;
   return result;
+}
+
+std::expected<Replayed, Failure> replay_archive(const std::string& path, std::optional<std::uint64_t> time_us,
+                                                recovery::ArchiveGoal goal, ValueSpill& spill) {
+  auto directory = ArchiveDirectory::find(path);
+  if (!directory) return std::unexpected(directory.error());
+  auto replayed = recovery::replay_archive(*directory, time_us, goal, spill);
+  if (const auto& failure = spill.failure()) return std::unexpected(*failure);
+  if (!replayed)
+    return std::unexpected(
+        Failure{directory->has_damage() ? kExitDisk : kExitData, path + ": " + replayed.error()});
+  return *std::move(replayed);
 }
 
 }  // namespace pawl::real::backup

@@ -63,6 +63,7 @@ void Source::serve(Slot& slot, Transfer& transfer, api::ReplySink& sink) {
 }
 
 void Source::after_step(Instant now) {
+  log_server_.after_step(now);
   wake_at_ = kNever;
   for (const Slot& slot : slots_) {
     if (!slot.is_busy) continue;
@@ -81,6 +82,7 @@ void Source::retire() {
 void Source::stop() {
   retire();
   for (Slot& slot : slots_) slot.thread = {};
+  log_server_.stop();
 }
 
 }  // namespace pawl::real::backup

@@ -1,5 +1,6 @@
 #pragma once
-// Serves a node's Backups.Read calls, each on its own thread.
+// Serves a node's Backups.Read calls, each on its own thread, and owns the parts that serve the other
+// methods.
 
 #include <array>
 #include <memory>
@@ -8,6 +9,7 @@
 
 #include "real/api/call.h"
 #include "real/backup/last_backup.h"
+#include "real/backup/log_server.h"
 #include "real/host/host.h"
 
 namespace pawl::real::backup {
@@ -29,8 +31,12 @@ class Source final : public TurnHook {
   void stop();
 
   LastBackup& last_backup() { return last_backup_; }
+  LogServer& log_server() { return log_server_; }
 
-  void add_status(NodeStatus& status) const override { status.last_backup_time = last_backup_.time(); }
+  void add_status(NodeStatus& status) const override {
+    status.last_backup_time = last_backup_.time();
+    status.archive_lag_seconds = last_backup_.archive_lag();
+  }
   void before_step() override {}
   void after_step(Instant now) override;
   Instant wake_at() const override { return wake_at_; }
@@ -51,6 +57,7 @@ class Source final : public TurnHook {
   std::uint64_t bytes_per_second_;
   Log log_;
   LastBackup last_backup_;
+  LogServer log_server_{host_, last_backup_};
   Instant wake_at_ = kNever;
   std::mutex mutex_;
   bool is_retired_ = false;

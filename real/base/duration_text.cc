@@ -22,4 +22,11 @@ std::optional<Duration> parse_duration(const std::string& text) {
   return nanoseconds(absl::ToInt64Nanoseconds(duration));
 }
 
+std::optional<std::int64_t> parse_rfc3339(const std::string& text, Duration unit) {
+  absl::Time time;
+  if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr) || time == absl::InfiniteFuture())
+    return std::nullopt;
+  return (time - absl::UnixEpoch()) / absl::Nanoseconds(unit.ns);
+}
+
 }  // namespace pawl::real

@@ -18,6 +18,7 @@ pawl_library(pawl_real_cli certs.cc command.cc flags.cc groups.cc lock_command.c
              import_command.cc import_file.cc import_sequence.cc backup_rotation.cc backup_upload.cc zone_health.cc
              member_calls.cc member_checks.cc top_command.cc
              confirmation.cc delete_range.cc export_omissions.cc init_command.cc takeover_command.cc
+             archive_command.cc archive_nodes.cc archive_uploads.cc
              LIBS pawl_real_etcd_import pawl_transactions pawl_real_grpc_client pawl_real_config fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json
                   PkgConfig::libedit absl::strings absl::time absl::int128 pawl_real_duration pawl_real_backup_replay pawl_resume OpenSSL::Crypto)
 pawl_cold_library(pawl_real_cli)

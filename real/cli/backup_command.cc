@@ -28,7 +28,6 @@ constexpr std::size_t kBackupAttemptsMin = 3;
 /// Attempts that fail after the nodes have begun them.
 constexpr std::size_t kInterruptionsMax = 10;
 
-using BackupResult = std::expected<backup::Contents, Failure>;
 /// The request for each address.
 using BackupPlan = std::map<Route, v1::ReadBackupRequest>;
 
@@ -130,14 +129,14 @@ std::expected<void, Failure> copy_parts(std::list<BackupCall>& calls, backup::Fi
 }
 
 BackupResult attempt_backup(const Flags& flags, backup::FileWriter& file, std::size_t attempt,
-                            bool& has_begun) {
+                            const ShouldStop& should_stop, bool& has_begun) {
   if (const auto opened = file.open(); !opened) return std::unexpected(opened.error());
   auto plan = plan_backup(flags, attempt);
   if (!plan) return std::unexpected(plan.error());
   BackupProgress progress;
   const auto poll = [&] {
     progress.update(file.contents());
-    return EndNoted::is_wanted();
+    return should_stop();
   };
   const std::uint64_t id = RandomChoices::fresh() | 1U;
   // The last call runs the barriers. It is read first, because only it learns that they failed.
@@ -180,33 +179,12 @@ int report_backup(Format format, std::string_view verb, const std::string& path,
                        {"bytes", result->bytes()},
                        {"groups", header.groups()},
                        {"cluster_name", header.cluster_name()},
-                       {"time", result->time()}},
+                       {"time", backup::time_of(header)}},
                       0);
-  return print(fmt::format("{} {}: {} bytes, {} of cluster {} as of {}\n", verb, path, result->bytes(),
-                           quantity(header.groups(), "group"), header.cluster_name(), result->time()),
-               0);
-}
-
-/// The timeout counts only while no attempt can begin. Otherwise one attempt that waits for a paused node
-/// would use it up, and the next ones would all fall into the election that follows. None after a signal.
-std::optional<BackupResult> save_backup(const Flags& flags, const std::string& path) {
-  Instant deadline = read_monotonic() + flags.timeout;
-  std::size_t interruptions = 0;
-  std::string last_error;
-  for (std::size_t attempt = 0; !EndNoted::is_wanted(); ++attempt) {
-    backup::FileWriter file(path);
-    bool has_begun = false;
-    BackupResult result = attempt_backup(flags, file, attempt, has_begun);
-    if (result || result.error().exit_code != kExitUnavailable) return result;
-    if (EndNoted::is_wanted()) break;
-    if (has_begun) deadline = read_monotonic() + flags.timeout;
-    if (!file.can_start_over() || (has_begun && ++interruptions == kInterruptionsMax)) return result;
-    if (attempt + 1 >= kBackupAttemptsMin && read_monotonic() > deadline) return result;
-    if (std::exchange(last_error, result.error().what) != result.error().what)
-      fmt::print(stderr, "pawl: retrying: {}\n", last_error);
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
-  }
-  return std::nullopt;
+  return print(
+      fmt::format("{} {}: {} bytes, {} of cluster {} as of {}\n", verb, path, result->bytes(),
+                  quantity(header.groups(), "group"), header.cluster_name(), backup::time_of(header)),
+      0);
 }
 
 /// For their metrics. One member is enough, so a failure here is none of the backup.
@@ -223,7 +201,7 @@ std::expected<std::string, Failure> upload_backup(const std::string& path, const
   // Of the backups whose upload failed, only the newest stays.
   if (const auto deleted = rotates ? delete_old_backups(path, 1) : std::expected<void, Failure>(); !deleted)
     fmt::print(stderr, "pawl: warning: {}\n", deleted.error().what);
-  if (const auto uploaded = run_for_backup(command, path); !uploaded)
+  if (const auto uploaded = run_for_backup(command, path, EndNoted::is_wanted); !uploaded)
     return std::unexpected(
         Failure{EndNoted::is_wanted() ? EndNoted::exit_code() : kExitDisk,
                 fmt::format("saved {}, but the upload command {}; the backup does not count as stored", path,
@@ -232,6 +210,29 @@ std::expected<std::string, Failure> upload_backup(const std::string& path, const
 }
 
 }  // namespace
+
+/// The timeout counts only while no attempt can begin. Otherwise one attempt that waits for a paused node
+/// would use it up, and the next ones would all fall into the election that follows.
+std::optional<BackupResult> save_backup(const Flags& flags, const std::string& path,
+                                        const ShouldStop& should_stop) {
+  Instant deadline = read_monotonic() + flags.timeout;
+  std::size_t interruptions = 0;
+  std::string last_error;
+  for (std::size_t attempt = 0; !should_stop(); ++attempt) {
+    backup::FileWriter file(path);
+    bool has_begun = false;
+    BackupResult result = attempt_backup(flags, file, attempt, should_stop, has_begun);
+    if (result || result.error().exit_code != kExitUnavailable) return result;
+    if (should_stop()) break;
+    if (has_begun) deadline = read_monotonic() + flags.timeout;
+    if (!file.can_start_over() || (has_begun && ++interruptions == kInterruptionsMax)) return result;
+    if (attempt + 1 >= kBackupAttemptsMin && read_monotonic() > deadline) return result;
+    if (std::exchange(last_error, result.error().what) != result.error().what)
+      fmt::print(stderr, "pawl: retrying: {}\n", last_error);
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+  return std::nullopt;
+}
 
 int run_backup(const Flags& flags, const std::string& target, std::optional<std::uint64_t> keep,
                const RemoteCommands& remote) {
@@ -246,7 +247,7 @@ int run_backup(const Flags& flags, const std::string& target, std::optional<std:
     return report(std::unexpected(Failure{kExitUsage, "backup needs a file name, or - for standard output"}));
   const EndNoted end;
   const SignalHandlers file_size_limit({SIGXFSZ}, [](int) {});
-  const std::optional<BackupResult> result = save_backup(flags, *path);
+  const std::optional<BackupResult> result = save_backup(flags, *path, EndNoted::is_wanted);
   if (!result) return EndNoted::exit_code();
   if (!*result) return report(*result);
   if (uploads) path = upload_backup(*path, remote.upload, keep.has_value());

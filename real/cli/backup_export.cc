@@ -1,19 +1,21 @@
 #include "real/cli/backup_export.h"
 
-#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "core/base/utc_text.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/key_table.h"
 #include "core/recovery/lost_writes.h"
 #include "core/recovery/recovered_store.h"
+#include "real/backup/archive_directory.h"
 #include "real/backup/replay.h"
 #include "real/base/progress.h"
 #include "real/cli/export_output.h"
@@ -21,11 +23,6 @@
 
 namespace pawl::real::cli {
 namespace {
-
-std::string timestamp_text(std::uint64_t timestamp) {
-  const absl::Time time = absl::FromUnixMicros(static_cast<std::int64_t>(timestamp));
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone());
-}
 
 template <class Record>
 const Record* stored_record(const machine::Row& row) {
@@ -45,7 +42,7 @@ class BackupSelection {
   BackupSelection(const ExportCommand& command, std::uint64_t backup_timestamp)
       : command_(command), latest_(backup_timestamp) {}
 
-  void add_group(const recovery::GroupState& state) {
+  void add_keys(const recovery::GroupState& state) {
     std::uint64_t calendar = 0;
     for (const machine::Row& row : state.rows) {
       if (const auto* head = std::get_if<machine::MachineHead>(&row))
@@ -71,7 +68,32 @@ class BackupSelection {
       key.ttl_ms = ttl_at(*key.version, then);
       keys_.push_back(key);
     }
-    if (command_.space.empty()) add_sequences(state);
+  }
+
+  /// Sequences have no history, so these are their values at the end.
+  void add_sequences(const recovery::GroupState& state) {
+    if (!command_.space.empty()) return;
+    std::vector<const store::Version*> expiries;
+    for (const SelectedKey& key : live_versions(state, store::kSequenceExpiries, 0))
+      expiries.push_back(key.version);
+    for (const machine::Row& row : state.rows) {
+      const auto* sequence = std::get_if<machine::Sequence>(&row);
+      if (sequence == nullptr || !sequence->name.starts_with(command_.prefix)) continue;
+      const auto expiry = std::ranges::lower_bound(expiries, sequence->name, {}, &store::Version::key);
+      const bool expires = expiry != expiries.end() && (*expiry)->key() == sequence->name &&
+                           (*expiry)->view() == std::to_string(sequence->incarnation);
+      sequences_.push_back({sequence, expires ? ttl_at(**expiry, state.time) : 0});
+    }
+  }
+
+  /// Replaces the value of a sequence with the last one before its first deletion.
+  void add_deleted(std::span<const machine::Sequence> deleted) {
+    std::map<std::string_view, const machine::Sequence*> first;
+    for (const machine::Sequence& it : deleted)
+      if (command_.space.empty() && it.name.starts_with(command_.prefix)) first.emplace(it.name, &it);
+    for (SelectedSequence& it : sequences_)
+      if (const auto found = first.extract(it.sequence->name)) it.sequence = found.mapped();
+    for (const auto& [name, sequence] : first) sequences_.push_back({sequence, 0});
   }
 
   /// Fails if the backup does not cover the requested time.
@@ -79,9 +101,9 @@ class BackupSelection {
     if (command_.as_of == 0 || (command_.as_of >= earliest_ && command_.as_of <= latest_)) return {};
     return std::unexpected(
         Failure{1, command_.as_of > latest_
-                       ? fmt::format("the backup ends at {}: use a later one", timestamp_text(latest_))
+                       ? fmt::format("the backup ends at {}: use a later one", utc_microsecond(latest_))
                        : fmt::format("the backup's history begins at {}: use an earlier one",
-                                     timestamp_text(earliest_))});
+                                     utc_microsecond(earliest_))});
   }
 
   std::expected<void, Failure> write(backup::ValueSpill& spill, std::uint64_t mark, ExportOutput& output) {
@@ -157,21 +179,6 @@ class BackupSelection {
     return live;
   }
 
-  /// Sequences have no history, so these are their values at the end.
-  void add_sequences(const recovery::GroupState& state) {
-    std::vector<const store::Version*> expiries;
-    for (const SelectedKey& key : live_versions(state, store::kSequenceExpiries, 0))
-      expiries.push_back(key.version);
-    for (const machine::Row& row : state.rows) {
-      const auto* sequence = std::get_if<machine::Sequence>(&row);
-      if (sequence == nullptr || !sequence->name.starts_with(command_.prefix)) continue;
-      const auto expiry = std::ranges::lower_bound(expiries, sequence->name, {}, &store::Version::key);
-      const bool expires = expiry != expiries.end() && (*expiry)->key() == sequence->name &&
-                           (*expiry)->view() == std::to_string(sequence->incarnation);
-      sequences_.push_back({sequence, expires ? ttl_at(**expiry, state.time) : 0});
-    }
-  }
-
   const ExportCommand& command_;
   /// The timestamps at which the space can be read.
   std::uint64_t earliest_ = 0;
@@ -189,23 +196,51 @@ bool has_open_transaction(const recovery::GroupState& state) {
   return std::ranges::count_if(state.rows, is_hold) > 1;
 }
 
-std::expected<ExportOmissions, Failure> write_from_backup(const ExportCommand& command,
-                                                          ExportOutput& output) {
+std::expected<void, Failure> settle(std::vector<recovery::GroupState>& states, backup::ValueSpill& spill) {
+  // Settling rebuilds every group, which takes time and memory.
+  if (std::ranges::none_of(states, has_open_transaction)) return {};
+  const auto settled = recovery::settle_holds(states, {}, spill);
+  if (!settled) return std::unexpected(spill.failure().value_or(Failure{kExitDisk, settled.error()}));
+  return {};
+}
+
+BackupSelection select_keys(const ExportCommand& command, const std::vector<recovery::GroupState>& states,
+                            std::uint64_t time_us) {
+  BackupSelection selection(command, std::min(time_us, store::kTimestampMax));
+  for (const recovery::GroupState& state : states) selection.add_keys(state);
+  return selection;
+}
+
+/// The time can lie between two moments of an archive. The later one has the exact keys in its history,
+/// unless a large deletion has pushed them out. Otherwise the earlier one is taken as it is.
+BackupSelection select_archived_keys(ExportCommand& command, const backup::Replayed& replayed) {
+  if (!replayed.next_states.empty())
+    if (BackupSelection later = select_keys(command, replayed.next_states, command.as_of); later.check_time())
+      return later;
+  command.as_of = 0;
+  return select_keys(command, replayed.states, replayed.time_us);
+}
+
+std::expected<ExportOmissions, Failure> write_from_backup(ExportCommand command, ExportOutput& output) {
   ProgressReporter progress("reading and verifying the backup",
                             [](std::string_view phase, std::int64_t elapsed) {
                               write_error(fmt::format("pawl: {} ({} s)\n", phase, elapsed));
                             });
   backup::ValueSpill spill(backup::ValueSpill::temporary_directory());
-  auto replayed = backup::replay_backup(*command.backup, spill);
+  const bool is_archive = backup::names_archive(*command.backup);
+  const auto time_us = command.as_of == 0 ? std::nullopt : std::optional(command.as_of);
+  auto replayed = is_archive
+                      ? backup::replay_archive(*command.backup, time_us, recovery::ArchiveGoal::Export, spill)
+                      : backup::replay_backup(*command.backup, spill);
   if (!replayed) return std::unexpected(replayed.error());
-  // Settling rebuilds every group, which takes time and memory.
-  if (std::ranges::any_of(replayed->states, has_open_transaction))
-    if (const auto settled = recovery::settle_holds(replayed->states, {}, spill); !settled)
-      return std::unexpected(spill.failure().value_or(Failure{kExitDisk, settled.error()}));
-  constexpr std::int64_t kSecondsMax = store::kTimestampMax / 1'000'000;
-  const std::int64_t began = std::clamp<std::int64_t>(replayed->contents.header().time(), 0, kSecondsMax);
-  BackupSelection selection(command, static_cast<std::uint64_t>(began) * 1'000'000);
-  for (const recovery::GroupState& state : replayed->states) selection.add_group(state);
+  for (const std::string& warning : replayed->warnings)
+    write_error(fmt::format("pawl: warning: {}\n", warning));
+  for (auto* states : {&replayed->states, &replayed->next_states})
+    if (const auto settled = settle(*states, spill); !settled) return std::unexpected(settled.error());
+  BackupSelection selection = is_archive ? select_archived_keys(command, *replayed)
+                                         : select_keys(command, replayed->states, replayed->time_us);
+  for (const recovery::GroupState& state : replayed->states) selection.add_sequences(state);
+  selection.add_deleted(replayed->deleted);
   progress.finish();
   if (auto covered = selection.check_time(); !covered) return std::unexpected(covered.error());
   if (auto written = selection.write(spill, recovery::find_mark(replayed->states.front()), output); !written)

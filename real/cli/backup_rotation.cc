@@ -16,6 +16,7 @@
 
 #include "real/backup/file.h"
 #include "real/cli/backup_upload.h"
+#include "real/cli/signal_handlers.h"
 #include "real/disk/durable_file.h"
 
 namespace pawl::real::cli {
@@ -99,7 +100,7 @@ std::expected<void, Failure> delete_old_backups(const std::string& newest, std::
   });
   std::expected<void, std::string> pruned;
   for (std::size_t i = 0; own.size() - i >= keep && pruned; ++i) {
-    if (!prune.empty()) pruned = run_for_backup(prune, own[i]);
+    if (!prune.empty()) pruned = run_for_backup(prune, own[i], EndNoted::is_wanted);
     if (pruned) unwanted.push_back(own[i]);
   }
   for (const std::filesystem::path& path : unwanted)

@@ -17,7 +17,6 @@
 #include <vector>
 
 #include "real/base/clock.h"
-#include "real/cli/signal_handlers.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -69,7 +68,7 @@ std::expected<pid_t, int> spawn_shell(std::string command, std::vector<std::stri
 }
 
 /// Returns the wait status. The error is an errno.
-std::expected<int, int> await_shell(pid_t process) {
+std::expected<int, int> await_shell(pid_t process, const ShouldStop& should_stop) {
   const Instant began = read_monotonic();
   Instant report_at = began + kUploadProgressInterval;
   Instant kill_at = kNever;
@@ -79,7 +78,7 @@ std::expected<int, int> await_shell(pid_t process) {
     if (ended == process) return status;
     if (ended < 0 && errno != EINTR) return std::unexpected(errno);
     const Instant now = read_monotonic();
-    if (EndNoted::is_wanted() && kill_at == kNever) {
+    if (should_stop() && kill_at == kNever) {
       ::kill(-process, SIGTERM);
       kill_at = now + kUploadStopTimeout;
     }
@@ -94,14 +93,16 @@ std::expected<int, int> await_shell(pid_t process) {
 
 }  // namespace
 
-std::expected<void, std::string> run_for_backup(const std::string& command, const std::string& path) {
+std::expected<void, std::string> run_for_backup(const std::string& command, const std::string& path,
+                                                const ShouldStop& should_stop) {
   const auto process = spawn_shell(command, environment_for_backup(path));
-  const std::expected<int, int> status = process ? await_shell(*process) : std::unexpected(process.error());
+  const std::expected<int, int> status =
+      process ? await_shell(*process, should_stop) : std::unexpected(process.error());
   if (!status) return std::unexpected(fmt::format("could not be run: {}", std::strerror(status.error())));
   if (WIFSIGNALED(*status)) return std::unexpected(fmt::format("was ended by signal {}", WTERMSIG(*status)));
   if (WEXITSTATUS(*status) != 0) return std::unexpected(fmt::format("exited with {}", WEXITSTATUS(*status)));
   // A command may handle the signal and exit with 0 without having finished.
-  if (EndNoted::is_wanted()) return std::unexpected("was interrupted");
+  if (should_stop()) return std::unexpected("was interrupted");
   return {};
 }
 

@@ -112,6 +112,8 @@ struct Command {
   /// Backup: how many remain in the directory.
   std::optional<std::uint64_t> keep{};
   RemoteCommands remote{};
+  /// Backup: how long an archive keeps its moments; none without --follow.
+  std::optional<Duration> retention{};
   /// For standard error: how words that may have been meant otherwise were read.
   std::vector<std::string> notes{};
   /// Delete: --yes.

@@ -80,6 +80,7 @@ constexpr std::string_view kExamples[] = {
     "auth enable",
     "inspect /var/lib/pawl",
     "backup pawl.backup",
+    "backup /var/lib/pawl-backups --follow --keep 7d",
     "verify-backup pawl.backup",
     "resume sequence invoices 5000",
     "export shop/ --as-of 2030-01-31T14:04:00Z",

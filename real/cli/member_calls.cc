@@ -19,11 +19,17 @@ using google::protobuf::Message;
 
 std::expected<void, Error> call_member(const Route& route, Duration timeout, const std::string& method,
                                        const Message& request, Message& reply) {
+  return call_member(open_route(route, timeout), route.member, timeout, method, request, reply);
+}
+
+std::expected<void, Error> call_member(const std::shared_ptr<grpc::Channel>& channel, std::uint64_t member,
+                                       Duration timeout, const std::string& method, const Message& request,
+                                       Message& reply) {
   grpc::ClientContext context;
   api::add_credentials(context);
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::nanoseconds(timeout.ns));
-  context.AddMetadata(api::kMemberHeader, std::to_string(route.member));
-  grpc::TemplatedGenericStub<Message, Message> stub(open_route(route, timeout));
+  context.AddMetadata(api::kMemberHeader, std::to_string(member));
+  grpc::TemplatedGenericStub<Message, Message> stub(channel);
   const auto finished = std::make_shared<std::promise<grpc::Status>>();
   stub.UnaryCall(&context, method, grpc::StubOptions(), &request, &reply,
                  [finished](const grpc::Status& status) { finished->set_value(status); });

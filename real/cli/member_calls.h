@@ -19,6 +19,12 @@ std::expected<void, Error> call_member(const Route& route, Duration timeout, con
                                        const google::protobuf::Message& request,
                                        google::protobuf::Message& reply);
 
+/// The same on a channel that the caller has opened for the route.
+std::expected<void, Error> call_member(const std::shared_ptr<grpc::Channel>& channel, std::uint64_t member,
+                                       Duration timeout, const std::string& method,
+                                       const google::protobuf::Message& request,
+                                       google::protobuf::Message& reply);
+
 using MemberResult = std::function<void(std::uint64_t node, const std::expected<void, Error>&)>;
 
 /// `method` is a gRPC path. `reply` holds a member's response while `take` runs for it. Members that do not

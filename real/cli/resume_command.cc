@@ -73,16 +73,22 @@ std::expected<int, Error> resume_all_sequences(SuspendedSequences& sequences, co
 }
 
 /// In text, the remedies go to standard error, so that scripts get one line.
-int print_suspensions(const Flags& flags, const std::vector<Remedy>& remedies,
+int print_suspensions(const Flags& flags, const store::ScanKeysReply& listing,
                       std::span<const machine::Sequence> sequences) {
   std::vector<std::string> names;
   nlohmann::json json = nlohmann::json::object();
   std::string details;
-  for (const auto& [suspension, remedy] : remedies) {
+  for (const auto& [suspension, remedy] : remedies_for(listing)) {
     json["remedies"][names.emplace_back(suspension)] = remedy;
     details += fmt::format("{}: {}\n", suspension, remedy);
   }
   json["suspended"] = names;
+  const auto end = std::ranges::find(listing.entries, recovery::kArchiveEnd, &store::KeyValue::key);
+  if (!names.empty() && end != listing.entries.end() && !end->value.view().empty()) {
+    json["archive_complete_until"] = end->value.view();
+    details += fmt::format("the archive was complete up to {}; only values issued after that are unknown\n",
+                           without_controls(end->value.view()));
+  }
   for (const machine::Sequence& it : sequences.first(std::min(sequences.size(), kListedSequencesMax))) {
     json["sequences"].push_back({{"name", it.name}, {"last_known", it.parameters.initial}});
     details +=
@@ -149,7 +155,7 @@ std::expected<int, Error> run_resume(api::Session& session, const Flags& flags, 
   if (!outcome) return std::unexpected(outcome.error());
   const auto* listing =
       store::reply_as<store::ScanKeysReply>(std::get<machine::Transacted>(*outcome).answers.back());
-  return print_suspensions(flags, remedies_for(*listing), *suspended);
+  return print_suspensions(flags, *listing, *suspended);
 }
 
 std::vector<std::string> suspension_warnings(api::Session& session, Duration timeout) {

@@ -19,6 +19,7 @@
 #include "real/base/clock.h"
 #include "real/base/failure.h"
 #include "real/cli/access_command.h"
+#include "real/cli/archive_command.h"
 #include "real/cli/backup_command.h"
 #include "real/cli/backup_export.h"
 #include "real/cli/cluster_export.h"
@@ -145,7 +146,9 @@ int Runner::dispatch(const Command& command) {
       return report(run_list_spaces(std::bind_front(&Runner::execute, this), flags_, command.name));
     case Verb::WatchLock: return run_watch(command);
     case Verb::Inspect: return run_inspect(command);
-    case Verb::Backup: return run_backup(flags_, command.name, command.keep, command.remote);
+    case Verb::Backup:
+      return command.retention ? run_archiver(flags_, command.name, *command.retention, command.remote)
+                               : run_backup(flags_, command.name, command.keep, command.remote);
     case Verb::Top: return report(run_top(flags_, static_cast<std::size_t>(command.count)));
     case Verb::VerifyBackup: return run_verify_backup(flags_, command.name);
     case Verb::Export:

@@ -1,6 +1,7 @@
 #pragma once
 // Signal handlers that respect what the process inherited.
 
+#include <atomic>
 #include <csignal>
 #include <initializer_list>
 #include <map>
@@ -39,7 +40,7 @@ class EndNoted {
   static int exit_code() { return 128 + sent; }
 
  private:
-  static inline volatile std::sig_atomic_t sent = 0;
+  static inline std::atomic<int> sent = 0;
   SignalHandlers handlers_{{SIGINT, SIGTERM, SIGHUP}, [](int signal) { sent = signal; }};
 };
 

@@ -25,15 +25,12 @@ std::unexpected<std::string> expected_form(std::string_view what, std::string_vi
 
 /// Zero is refused, because in a request it means that no time is given.
 std::expected<std::int64_t, std::string> parse_time(std::string_view what, const std::string& text,
-                                                    absl::Duration unit) {
-  std::int64_t count = parse_number(what, text).value_or(0);
-  absl::Time time;
-  if (absl::ParseTime(absl::RFC3339_full, text, &time, nullptr) && time != absl::InfiniteFuture())
-    count = (time - absl::UnixEpoch()) / unit;
+                                                    Duration unit) {
+  const std::int64_t count = parse_rfc3339(text, unit).value_or(parse_number(what, text).value_or(0));
   if (looks_like_seconds(static_cast<std::uint64_t>(count)))
     return expected_form(what, text,
                          fmt::format("{} since 1970, not seconds, or a time as in 2030-01-31T12:00:00Z",
-                                     unit == absl::Milliseconds(1) ? "milliseconds" : "microseconds"));
+                                     unit == milliseconds(1) ? "milliseconds" : "microseconds"));
   if (count > 0) return count;
   return expected_form(what, text, "a time after 1970, as a number or as in 2030-01-31T12:00:00Z");
 }
@@ -46,7 +43,7 @@ std::expected<std::int64_t, std::string> parse_duration_ms(std::string_view what
 
 std::expected<std::int64_t, std::string> parse_integer(const StoreFlag& flag, const std::string& text) {
   if (flag.notation == Notation::Duration) return parse_duration_ms(flag.name, text);
-  if (flag.notation == Notation::UnixMilliseconds) return parse_time(flag.name, text, absl::Milliseconds(1));
+  if (flag.notation == Notation::UnixMilliseconds) return parse_time(flag.name, text, milliseconds(1));
   if (flag.field->options().GetExtension(v1::rules).timestamp()) return parse_timestamp(flag.name, text);
   const auto type = flag.field->cpp_type();
   const auto number = parse_number(flag.name, text);
@@ -140,7 +137,7 @@ std::expected<void, std::string> assign_field(const StoreFlag& flag, const std::
 }
 
 std::expected<std::int64_t, std::string> parse_timestamp(std::string_view what, const std::string& text) {
-  return parse_time(what, text, absl::Microseconds(1));
+  return parse_time(what, text, microseconds(1));
 }
 
 }  // namespace pawl::real::cli

@@ -10,12 +10,15 @@
 #include <vector>
 
 #include "core/machine/store/validate.h"
+#include "real/base/duration_text.h"
 #include "real/cli/help.h"
 #include "real/cli/store_fields.h"
 #include "real/cli/suggestion.h"
 
 namespace pawl::real::cli {
 namespace {
+
+constexpr const char* kDefaultRetention = "48h";
 
 struct TransferWords {
   std::string argument;
@@ -91,9 +94,9 @@ std::expected<void, std::string> read_import(const TransferWords& words, Command
   return {};
 }
 
-/// The variables are for scheduled backups, so they count only with --keep.
+/// The variables are for scheduled backups, so they count only with --keep or --follow.
 std::expected<RemoteCommands, std::string> read_remote_commands(const TransferWords& words) {
-  const bool rotates = words.options.contains("--keep");
+  const bool rotates = words.options.contains("--keep") || words.options.contains("--follow");
   const auto text_of = [&](const std::string& option, const char* variable) -> std::string {
     const char* inherited = rotates ? std::getenv(variable) : nullptr;
     return words.option(option).value_or(inherited != nullptr ? inherited : "");
@@ -105,7 +108,7 @@ std::expected<RemoteCommands, std::string> read_remote_commands(const TransferWo
   if (!remote.upload.empty() && words.argument == "-")
     return std::unexpected("--upload needs a file or a directory, not standard output");
   if (!remote.prune.empty() && (remote.upload.empty() || !rotates))
-    return std::unexpected("--prune needs --upload and --keep");
+    return std::unexpected("--prune needs --upload and --keep or --follow");
   return remote;
 }
 
@@ -113,7 +116,12 @@ std::expected<Command, std::string> read_backup(const TransferWords& words) {
   Command command;
   command.verb = Verb::Backup;
   command.name = words.argument;
-  if (const auto text = words.option("--keep")) {
+  if (words.options.contains("--follow")) {
+    command.retention = parse_duration(words.option("--keep").value_or(kDefaultRetention));
+    if (command.retention <= Duration{})
+      return std::unexpected("with --follow, --keep must be a time with a unit, such as 48h or 7d");
+    if (words.argument.empty() || words.argument == "-") return std::unexpected("--follow needs a directory");
+  } else if (const auto text = words.option("--keep")) {
     const auto count = parse_number("--keep", *text);
     if (!count || *count < 1) return std::unexpected("--keep must be a number of backups, at least 1");
     command.keep = static_cast<std::uint64_t>(*count);

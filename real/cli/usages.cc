@@ -115,11 +115,14 @@ constexpr std::array<Usage, 44> kUsages{{
     {Verb::Upgrade, "upgrade", "status | finalize",
      "show each node's feature level, or raise the cluster's level, which rules out a rollback"},
     {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
-    {Verb::Backup, "backup", "FILE [--keep N] [--upload COMMAND] [--prune COMMAND]",
-     "save a consistent backup of the running cluster, for pawld restore; with --keep, FILE is a directory, "
-     "in which the newest N backups remain; the shell command of --upload copies $PAWL_BACKUP_FILE "
-     "elsewhere, "
-     "and that of --prune deletes the copy of $PAWL_BACKUP_NAME when it is rotated out"},
+    {Verb::Backup, "backup", "FILE [--follow] [--keep N] [--upload COMMAND] [--prune COMMAND]",
+     "save a consistent backup of the running cluster, for pawld restore. With --follow, FILE is a "
+     "directory, in "
+     "which the command archives every write until it is stopped; --keep is then a time [48h]. With --keep "
+     "alone, "
+     "FILE is a directory in which the newest N backups remain. The shell command of --upload copies "
+     "$PAWL_BACKUP_FILE elsewhere, and that of --prune deletes the copy of $PAWL_BACKUP_NAME when it has "
+     "expired"},
     {Verb::VerifyBackup, "verify-backup", "FILE", "check that a backup file is complete and undamaged"},
     {Verb::Resume, "resume",
      "sequence NAME NEXT | sequences --skip COUNT | [new-sequences] [new-spaces] [locks] [sequential-keys] "
@@ -127,7 +130,7 @@ constexpr std::array<Usage, 44> kUsages{{
      "after a restore: set a sequence's next value, or end suspensions and list those that remain"},
     {Verb::Export, "export", "PREFIX [--space SPACE] [--as-of TIME] [--from BACKUP]",
      "write the keys and sequences that start with PREFIX to standard output, as JSON lines; --from reads a "
-     "backup file instead of the cluster"},
+     "backup file or an archive instead of the cluster"},
     {Verb::Import, "import", "FILE [--dry-run] [--overwrite] [--skip COUNT]",
      "write the keys of an export, or of - for standard input; --overwrite replaces existing keys; --skip "
      "also "

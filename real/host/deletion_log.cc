@@ -121,7 +121,7 @@ void DeletionLog::write(const node::SequenceDeleted& deleted, Instant now) {
     return it.is_rewind == deleted.is_rewind && it.name == deleted.name;
   });
   if (line != waiting_.end()) {
-    write_line(*line, deleted.last_value);
+    write_line(*line, &deleted);
     waiting_.erase(line);
   } else {
     if (applied_.size() == kAppliedChangesMax) applied_.pop_front();
@@ -130,11 +130,11 @@ void DeletionLog::write(const node::SequenceDeleted& deleted, Instant now) {
   const auto suppressed = (deleted.is_rewind ? rewound_value_lines_ : value_lines_).take(now);
   if (!suppressed) return;
   if (deleted.is_rewind)
-    log_.info("sequence rewound name={} last_value={} suppressed={}", deleted.name, deleted.last_value,
-              *suppressed);
+    log_.info("sequence rewound name={} last_value={} suppressed={} undo_as_of={}", deleted.name,
+              deleted.last_value, *suppressed, deleted.time_us - 1);
   else
-    log_.info("sequence deleted name={} last_value={} suppressed={}", deleted.name, deleted.last_value,
-              *suppressed);
+    log_.info("sequence deleted name={} last_value={} suppressed={} undo_as_of={}", deleted.name,
+              deleted.last_value, *suppressed, deleted.time_us - 1);
 }
 
 void DeletionLog::write_when_applied(SequenceLine line, Instant arrived_at) {
@@ -142,7 +142,7 @@ void DeletionLog::write_when_applied(SequenceLine line, Instant arrived_at) {
     return it.at >= arrived_at && it.change.is_rewind == line.is_rewind && it.change.name == line.name;
   });
   if (applied == applied_.end()) return waiting_.push_back(std::move(line));
-  write_line(line, applied->change.last_value);
+  write_line(line, &applied->change);
   applied_.erase(applied);
 }
 
@@ -151,18 +151,20 @@ void DeletionLog::give_up_on_first() {
   const bool has_replica =
       !node_.group(commit::group_of_name(line.name, node_.group_count())).raft().is_hollow();
   // A replica would have reported an alteration that sets the sequence back.
-  if (!line.is_rewind || !has_replica || line.result != "done") write_line(line, std::nullopt);
+  if (!line.is_rewind || !has_replica || line.result != "done") write_line(line, nullptr);
   waiting_.pop_front();
 }
 
-void DeletionLog::write_line(const SequenceLine& line, std::optional<std::int64_t> last_value) const {
-  const std::string value = last_value ? std::to_string(*last_value) : "unknown";
+void DeletionLog::write_line(const SequenceLine& line, const node::SequenceDeleted* change) const {
+  const std::string value = change != nullptr ? std::to_string(change->last_value) : "unknown";
+  const std::string undo = change != nullptr ? std::to_string(change->time_us - 1) : "unknown";
   if (line.is_rewind)
-    log_.info("sequence rewind user={} client={} name={} result={} suppressed={} last_value={}", line.user,
-              line.address, line.name, line.result, line.suppressed, value);
+    log_.info("sequence rewind user={} client={} name={} result={} suppressed={} last_value={} undo_as_of={}",
+              line.user, line.address, line.name, line.result, line.suppressed, value, undo);
   else
-    log_.info("sequence deletion user={} client={} name={} result={} suppressed={} last_value={}", line.user,
-              line.address, line.name, line.result, line.suppressed, value);
+    log_.info(
+        "sequence deletion user={} client={} name={} result={} suppressed={} last_value={} undo_as_of={}",
+        line.user, line.address, line.name, line.result, line.suppressed, value, undo);
 }
 
 }  // namespace pawl::real

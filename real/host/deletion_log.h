@@ -69,7 +69,7 @@ class DeletionLog {
   };
 
   void write_when_applied(SequenceLine line, Instant arrived_at);
-  void write_line(const SequenceLine& line, std::optional<std::int64_t> last_value) const;
+  void write_line(const SequenceLine& line, const node::SequenceDeleted* change) const;
   void give_up_on_first();
   void find_in_step(const auto& step, Deletion deletion, std::vector<Deletion>& deletions) const;
 

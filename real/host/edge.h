@@ -152,6 +152,8 @@ struct NodeStatus {
   std::vector<std::string_view> suspensions{};
   /// In seconds since 1970; 0 if this node was never told of a backup.
   std::int64_t last_backup_time = 0;
+  /// It is 0 if no archiver follows the cluster.
+  std::int64_t archive_lag_seconds = 0;
   std::uint64_t cache_room_bytes = 0;
   std::vector<RejectedPeer> rejected_peers{};
   /// This node's --zone.

@@ -295,6 +295,12 @@ void Host::receive(wire::ReceivedEnvelope envelope) {
   inputs_.emplace_back(std::move(envelope.input));
 }
 
+bool Host::note_arriving_bytes(NodeId peer, Instant since) {
+  if ((read_monotonic() - since) * 2 < options_.raft.heartbeat_interval) return false;
+  inputs_.emplace_back(node::BytesArriving{peer});
+  return true;
+}
+
 void Host::retire(std::string_view why) {
   if (retire_until_) return;
   log_.info("shutting down: draining requests and transferring leadership reason={}", why);

@@ -105,6 +105,8 @@ class Host final : public Edge {
   void when_it_can_serve(std::function<void()> lead) { can_serve_ = std::move(lead); }
   /// A peer's messages enter in this turn.
   void receive(wire::ReceivedEnvelope envelope);
+  /// A peer's message has been arriving since that time. Returns false if that is too short to tell the node.
+  bool note_arriving_bytes(NodeId peer, Instant since);
   /// A peer's machine says that the peer's process is not there; the node learns it in this turn.
   void peer_gone(NodeId peer) { inputs_.emplace_back(node::PeerGone{peer}); }
   NodeStatus status() const;
@@ -122,6 +124,8 @@ class Host final : public Edge {
   /// Whether requests wait until the level of the data directory is logged.
   bool awaits_level() const { return level_gate_.is_closed(); }
   const node::Group& group(GroupId id) const { return node_.group(id); }
+  const node::Node& node() const { return node_; }
+  void keep_entries_after(GroupId id, LogIndex index) { node_.keep_entries_after(id, index); }
   void set_volume(const node::Volume& volume) { node_.set_volume(volume); }
   const node::DiskQuota& disk_quota() const { return node_.disk_quota(); }
   const Meter& meter() const { return meter_; }

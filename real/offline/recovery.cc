@@ -156,6 +156,12 @@ std::optional<std::uint64_t> parse_count(std::string_view text) {
   return error == std::errc{} && end == text.end() ? std::optional(count) : std::nullopt;
 }
 
+std::optional<std::uint64_t> parse_moment(const std::string& text) {
+  const auto time = parse_rfc3339(text, microseconds(1));
+  if (!time) return parse_count(text);
+  return *time > 0 ? std::optional(static_cast<std::uint64_t>(*time)) : std::nullopt;
+}
+
 }  // namespace
 
 std::string storage_flag(StorageKind storage) {
@@ -193,6 +199,10 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       recovery.is_stale = true;
     } else if (word == "--final" && !syntax.is_restore) {
       recovery.are_copies_final = true;
+    } else if (word == "--until" && syntax.is_restore) {
+      recovery.until_us = parse_moment(++i < words.size() ? words[i] : "");
+      if (!recovery.until_us)
+        return wrong("--until requires a time such as 2030-01-31T14:04:00Z, or the undo_as_of of a log line");
     } else if (word == "--longest-lease") {
       recovery.longest_lease = parse_duration(++i < words.size() ? words[i] : "");
       if (!recovery.longest_lease || *recovery.longest_lease > kLongestLeaseMax)

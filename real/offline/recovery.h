@@ -34,6 +34,8 @@ struct Recovery {
   std::optional<std::uint64_t> skip;
   std::optional<std::uint64_t> epoch;
   std::optional<Duration> longest_lease;
+  /// The moment of an archive, in microseconds since 1970.
+  std::optional<std::uint64_t> until_us;
   /// The new cluster's group count, if it is to change.
   std::optional<std::uint64_t> groups;
   /// The new cluster's flag of that name, which a change of the group count is checked against.

@@ -1,11 +1,14 @@
 #include "real/offline/restore.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "core/base/plural.h"
+#include "core/base/utc_text.h"
+#include "real/backup/archive_directory.h"
 #include "real/backup/replay.h"
 #include "real/base/defaults.h"
 #include "real/offline/recovered_directory.h"
@@ -18,12 +21,14 @@ namespace {
 constexpr RecoverySyntax kRestoreSyntax{
     .usage =
         "usage: pawld restore --into NEW-DIR [--members LIST] [--skip COUNT] [--epoch N] [--storage S] "
-        "[--longest-lease D] [--groups N] [--drill] FILE, or pawld restore --check FILE, "
-        "where FILE is from `pawl backup`, or - for standard input\n"
+        "[--longest-lease D] [--groups N] [--drill] [--until TIME] BACKUP, or pawld restore --check BACKUP, "
+        "where BACKUP is a file or an archive's directory from `pawl backup`, or - for standard input\n"
+        "  --until TIME  the moment of an archive: a time, or the undo_as_of of a log line [its end]\n"
         "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [node 1 alone]\n"
         "  --groups N    the new cluster's number of Raft groups [that of the backup]\n"
         "  --remembered-free-keys N  with --groups: the new nodes' flag of that name [its default]\n"
-        "  --check       load the backup and compare its state hashes, but write nothing\n"
+        "  --check       load the backup and compare its state hashes, but write nothing; lists the "
+        "times that an archive covers\n"
         "  --drill       the new cluster is a test, and must never stop the old one or its clients\n"
         "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
         "  --storage S   back end of NEW-DIR: rocksdb or sqlite [rocksdb]\n"
@@ -33,9 +38,11 @@ constexpr RecoverySyntax kRestoreSyntax{
     .no_source = "no backup file given",
     .is_restore = true};
 
-std::optional<WallTime> start_of(const v1::BackupHeader& header) {
-  if (header.time() <= 0 || header.time() > INT64_MAX / seconds(1).ns) return std::nullopt;
-  return WallTime{} + seconds(header.time());
+/// Returns when the data was last known to be current.
+std::optional<WallTime> last_known_time(const backup::Replayed& replayed) {
+  const std::uint64_t time_us = std::max(replayed.time_us, replayed.later.complete_us);
+  if (time_us == 0 || time_us > INT64_MAX / microseconds(1).ns) return std::nullopt;
+  return WallTime{} + microseconds(static_cast<std::int64_t>(time_us));
 }
 
 identity::Ancestry ancestry_in(const v1::BackupHeader& header) {
@@ -45,9 +52,50 @@ identity::Ancestry ancestry_in(const v1::BackupHeader& header) {
 }
 
 std::string describe_backup(const backup::Replayed& replayed) {
-  return fmt::format("{} and {} in {}, as of {}", quantity(replayed.sequences, "sequence"),
-                     quantity(replayed.keys, "key"), quantity(replayed.states.size(), "group"),
-                     replayed.contents.time());
+  return fmt::format(
+      "{} and {} in {}, as of {}", quantity(replayed.sequences, "sequence"), quantity(replayed.keys, "key"),
+      quantity(replayed.states.size(), "group"),
+      replayed.later.complete_us == 0 ? backup::time_of(replayed.header) : utc_microsecond(replayed.time_us));
+}
+
+std::expected<std::string, Failure> check_archive(const std::string& path) {
+  auto directory = backup::ArchiveDirectory::find(path);
+  if (!directory) return std::unexpected(directory.error());
+  std::optional<backup::ValueSpill> spill;
+  std::optional<Failure> failure;
+  const recovery::ArchiveCoverage coverage =
+      recovery::check_archive(*directory, [&]() -> recovery::ValueStore& {
+        if (spill && !failure) failure = spill->failure();
+        return spill.emplace(backup::ValueSpill::temporary_directory());
+      });
+  if (spill && !failure) failure = spill->failure();
+  if (failure) return std::unexpected(*failure);
+  std::string periods;
+  for (const auto& [from_us, until_us] : coverage.periods)
+    periods += fmt::format("\nIt covers {} to {}", utc_microsecond(from_us), utc_microsecond(until_us));
+  if (!coverage.damage.empty())
+    return std::unexpected(Failure{
+        kExitDisk, fmt::format("{} is damaged: {}{}", path, fmt::join(coverage.damage, "; "), periods)});
+  if (periods.empty()) return std::unexpected(Failure{kExitData, path + " has no complete base yet"});
+  return fmt::format("{} is intact{}", path, periods);
+}
+
+std::expected<backup::Replayed, Failure> replay_source(const Recovery& recovery, backup::ValueSpill& spill) {
+  const std::string& path = recovery.from.front();
+  if (backup::names_archive(path))
+    return backup::replay_archive(path, recovery.until_us, recovery::ArchiveGoal::Restore, spill);
+  if (!recovery.until_us) return backup::replay_backup(path, spill);
+  return std::unexpected(
+      Failure{kExitUsage, "--until needs the directory of an archive, from `pawl backup --follow`"});
+}
+
+std::string archive_report(const backup::Replayed& replayed) {
+  if (replayed.later.complete_us == 0) return "";
+  std::string text =
+      fmt::format("The archive is complete up to {}, and the last known values are from then.\n",
+                  utc_microsecond(replayed.later.complete_us));
+  for (const std::string& warning : replayed.warnings) text += fmt::format("warning: {}\n", warning);
+  return text;
 }
 
 }  // namespace
@@ -56,6 +104,7 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   progress.enter("reading and verifying the backup");
   if (words.size() == 2 && std::ranges::count(words, std::string_view("--check")) == 1) {
     const char* path = words[words[0] == std::string_view("--check") ? 1 : 0];
+    if (backup::names_archive(path)) return check_archive(path);
     backup::ValueSpill spill(backup::ValueSpill::temporary_directory());
     const auto checked = backup::replay_backup(path, spill);
     if (!checked) return std::unexpected(checked.error());
@@ -66,17 +115,18 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   if (recovery->from.size() > 1)
     return std::unexpected(Failure{kExitUsage, fmt::format("give only one file; {}", kRestoreSyntax.usage)});
   backup::ValueSpill spill(backup::ValueSpill::directory_near(recovery->into));
-  auto replayed = backup::replay_backup(recovery->from.front(), spill);
+  auto replayed = replay_source(*recovery, spill);
   if (!replayed)
     return std::unexpected(
         Failure{replayed.error().exit_code, replayed.error().what + "; nothing was created"});
   const std::string description = describe_backup(*replayed);
-  const v1::BackupHeader& header = replayed->contents.header();
+  const v1::BackupHeader& header = replayed->header;
 
   progress.enter("raising tokens and suspending sequences");
-  auto recovered = check_rebuilt(recovery::restore(std::move(replayed->states), header.feature_level(),
-                                                   rebuild_options(*recovery, start_of(header)), spill),
-                                 spill);
+  auto recovered = check_rebuilt(
+      recovery::restore(std::move(replayed->states), header.feature_level(),
+                        rebuild_options(*recovery, last_known_time(*replayed)), spill, replayed->later),
+      spill);
   if (!recovered) return std::unexpected(recovered.error());
   auto regrouped = change_group_count(*recovered, *recovery, progress);
   if (!regrouped) return regrouped;
@@ -91,7 +141,8 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
                                      succession_of(*recovery, ancestry_in(header)), spill);
       !written)
     return std::unexpected(written.error());
-  return fmt::format("{} holds {}. Later writes are lost.\n{}{}", recovery->into, description, *regrouped,
+  return fmt::format("{} holds {}. Later writes are lost.\n{}{}{}", recovery->into, description,
+                     archive_report(*replayed), *regrouped,
                      recovery_report(*recovered, *recovery, identity, "the backup"));
 }
 

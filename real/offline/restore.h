@@ -1,5 +1,5 @@
 #pragma once
-// `pawld restore`: a new cluster from a file of `pawl backup`.
+// `pawld restore`: a new cluster from a file or an archive of `pawl backup`.
 
 #include <expected>
 #include <span>

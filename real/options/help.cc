@@ -18,7 +18,8 @@ struct OfflineCommand {
 };
 
 constexpr auto kOfflineCommands = std::to_array<OfflineCommand>({
-    {"restore", "create a new cluster from a backup file", "--into /var/lib/pawl-new pawl.backup"},
+    {"restore", "create a new cluster from a backup file or an archive",
+     "--into /var/lib/pawl-new pawl.backup"},
     {"recover", "create a new cluster from the data directories that survive the loss of a majority",
      "--into /var/lib/pawl-new /old/node-2 /old/node-3"},
     {"inspect", "verify the data directory of a stopped node", "/var/lib/pawl"},

@@ -73,6 +73,9 @@ class Sites(SimTest):
     def test_finalization(self):
         self.check("finalize", "--site-filter 'after action'")
 
+    def test_archiver(self):
+        self.check("archive", "--site-filter 'by pawl,'")
+
     def test_offline_commands(self):
         for name in "backup", "restore", "recover":
             with self.subTest(name):

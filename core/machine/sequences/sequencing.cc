@@ -187,7 +187,7 @@ Outcome StateMachine::change(const SequenceDelete& remove, Applying& applying) {
   PAWL_SOMETIMES("machine.delete-finds-nothing", !is_there);
   if (!is_there) return refuse_to_delete_missing();
   const std::uint64_t incarnation = sequences_[place].incarnation;
-  deleted_sequences_.push_back({remove.name, sequences_[place].current});
+  deleted_sequences_.push_back({sequences_[place].copy()});
   take_number({What::End, remove.name, place}, applying);
   count_member(Member::Sequence, remove.name, -1);
   sequences_.erase(place);
@@ -231,7 +231,7 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   const auto incarnation = take_number({What::Begin, alter.name, place}, applying);
   if (!incarnation) return refuse_to_count_on();
   PAWL_SOMETIMES("machine.alters");
-  if (is_logged) deleted_sequences_.push_back({.name = alter.name, .last_value = *last, .is_rewind = true});
+  if (is_logged) deleted_sequences_.emplace_back(before.copy(), true).sequence.current = *last;
   parameters.last_issued = is_guarded && !goes_back ? last : std::nullopt;
   next.current = parameters.initial;
   next.revision = first_revision(*incarnation, applying.context);

@@ -94,8 +94,8 @@ std::string EntryForecast::check_deleted_sequence() const {
   const auto& reported = state_.deleted_sequences();
   const bool is_right = state_.query(machine::SequenceGet{sequence_->name})
                             ? reported.empty()
-                            : reported.size() == 1 && reported.front().name == sequence_->name &&
-                                  reported.front().last_value == sequence_->current;
+                            : reported.size() == 1 && reported.front().sequence.name == sequence_->name &&
+                                  reported.front().sequence.current == sequence_->current;
   return is_right ? "" : "the report of deleted sequences is wrong";
 }
 

@@ -1,6 +1,7 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(test restore_test recover_test released_store_test released_levels_test startup_test data_loss_test closed_test)
+foreach(test restore_test recover_test released_store_test released_levels_test startup_test data_loss_test closed_test
+             slow_links_test)
   add_test(NAME ${test} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(${test} PROPERTIES LABELS "real" TIMEOUT 600)
 endforeach()
@@ -55,6 +56,7 @@ quick_and_long(takeover Long)
 quick_and_long(second_site Long)
 quick_and_long(copies Long)
 quick_and_long(upload Long)
+quick_and_long(continuous_backup Long)
 quick_and_long(regroup Long)
 quick_and_long(zones Long)
 quick_and_long(unknown_writes Long)

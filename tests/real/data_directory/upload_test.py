@@ -1,6 +1,8 @@
 """A backup counts as stored only once its upload command has succeeded, and rotation reaches the copies."""
 
+import datetime
 import http.client
+import json
 import os
 import shutil
 import signal
@@ -9,7 +11,8 @@ import sys
 import time
 
 import support
-from backup_test import BackupTest
+from backup_test import BackupTest, Load
+from continuous_backup_test import Archiver
 from support import BIN, ask, metric, nodes, serve_metrics, set_flag, wait_for
 
 STORED_AT = "pawl_last_backup_timestamp_seconds"
@@ -144,6 +147,43 @@ class Long(Uploads):
         minio.kill()
         self.assertIn("does not count as stored", self.back_up(*flags, status=74))
         self.assertEqual(metric(self.node, STORED_AT), stored_at)
+
+    def test_all_nodes_are_lost_and_the_bucket_remains(self):
+        self.start_minio()
+        self.shell("rclone mkdir store:backups")
+        for groups in 1, 16:
+            with self.subTest(groups=groups):
+                self.lose_everything(groups, f"store:backups/{groups}")
+
+    def lose_everything(self, groups, bucket):
+        cluster = self.started(3, "--groups", str(groups))
+        archiver = Archiver(self, cluster, "--upload", f'rclone copy "$PAWL_BACKUP_FILE" {bucket}',
+                            env=self.environment)
+        # Each pair is a time, and a number that had been issued by then.
+        issued = []
+        with Load(cluster).running() as load:
+            load.advance()
+            while self.shell(f"rclone lsf {bucket} || true").count(".segment") < 4:
+                issued.append((time.time(), load.numbers[-1]))
+                time.sleep(0.5)
+            time.sleep(5)
+            archiver.kill()
+            lost_at = time.time()
+        cluster.kill()
+        for directory in archiver.directory, *(it.data for it in cluster.nodes):
+            shutil.rmtree(directory)
+
+        fetched = self.directory()
+        self.shell(f"rclone copy {bucket} {fetched}")
+        node = self.restored(fetched)
+        self.assert_balanced(node)
+        status = json.loads(self.pawl(node, "--format", "json", "resume"))
+        complete_until = datetime.datetime.fromisoformat(status["archive_complete_until"]).timestamp()
+        [last_known] = [it["last_known"] for it in status["sequences"]]
+        self.assertGreaterEqual(last_known, max(number for at, number in issued if at < complete_until - 0.5))
+        # The fourth segment was seen in the bucket, so one period of ten seconds bounds what can be missing before it.
+        self.assertGreater(complete_until, issued[-1][0] - 10)
+        print(f"{groups} groups: the last {lost_at - complete_until:.1f} s were lost")
 
 
 if __name__ == "__main__":
