@@ -192,6 +192,13 @@ groups:
         annotations:
           summary: The cluster would not survive losing zone {{ $labels.zone }}; `pawl health` gives the remedy.
 
+      - alert: PawlArchiveLagging
+        expr: min by (job, namespace) (pawl_archive_lag_seconds > 0) > 600
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The archive has stored nothing for over ten minutes.
+
       - alert: PawlBackupTooOld
         expr: time() - max by (job, namespace) (pawl_last_backup_timestamp_seconds) > 26 * 3600
         for: 1h

@@ -307,6 +307,21 @@ tests:
           - exp_labels: {instance: bad, severity: warning, what: locks}
             exp_annotations: {summary: "A restore has suspended locks; `pawl resume` gives the remedy."}
 
+  - interval: 1m
+    input_series:
+      - {series: 'pawl_archive_lag_seconds{job="off",instance="a"}', values: '0+0x20'}
+      - {series: 'pawl_archive_lag_seconds{job="good",instance="b"}', values: '10+0x20'}
+      - {series: 'pawl_archive_lag_seconds{job="good",instance="unreached"}', values: '10+60x20'}
+      - {series: 'pawl_archive_lag_seconds{job="bad",instance="c"}', values: '10+60x20'}
+      - {series: 'pawl_archive_lag_seconds{job="bad",instance="new"}', values: '0+0x20'}
+    alert_rule_test:
+      - {alertname: PawlArchiveLagging, eval_time: 9m}
+      - alertname: PawlArchiveLagging
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: bad, severity: warning}
+            exp_annotations: {summary: "The archive has stored nothing for over ten minutes."}
+
   - interval: 5m
     input_series:
       - {series: 'pawl_last_backup_timestamp_seconds{job="good",instance="a"}', values: '0+0x360'}

@@ -230,6 +230,15 @@ class Helm(machines.MachineTest):
         [name] = first.machine.run("ls", directory).split()
         self.assertIn("verified", first.pawl(f"verify-backup {directory}/{name}"))
 
+    def test_continuous_backup(self):
+        first, *_ = self.grown_cluster(3, 0)
+        deployment = render("backup.claimName=backups")["Deployment", "pawl-backup"]
+        self.assertEqual(deployment["selector"]["matchLabels"], deployment["template"]["metadata"]["labels"])
+        [archiver] = deployment["template"]["spec"]["containers"]
+        [directory] = [mount["mountPath"] for mount in archiver["volumeMounts"]]
+        first.machine.shell(f"timeout --preserve-status 5 {' '.join(archiver['command'] + archiver['args'])}")
+        self.assertIn("It covers", first.machine.run("pawld", "restore", "--check", directory))
+
     def test_pods_stay_ready_while_some_groups_serve(self):
         first, *others = self.grown_cluster(3, 2, "extraArgs={--groups=16}")
         for pod in others[2:]:

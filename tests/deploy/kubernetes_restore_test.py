@@ -96,7 +96,7 @@ class Package(service_test.ServiceTest):
         workstation.wait_for(service_test.TERMINAL + "pawl health")
 
         def back_up():
-            commands = shell_blocks("docs/backups.md", "Back up")[0].splitlines()
+            commands = shell_blocks("docs/backups.md", "Back up to one file")[0].splitlines()
             for command in commands:
                 if "zstd" not in command:
                     workstation.shell(service_test.TERMINAL + command)

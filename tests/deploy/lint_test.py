@@ -18,10 +18,9 @@ class Lint(unittest.TestCase):
         output("lintian", "--fail-on", "error,warning", DEB, timeout=500)
 
     def test_unit_is_valid_and_hardened(self):
-        for name in "pawld.service", "pawl-backup.service", "pawl-backup.timer":
+        for name in "pawld.service", "pawl-backup.service":
             unit = self.root / "usr/lib/systemd/system" / name
-            if name.endswith(".service"):
-                output("systemd-analyze", "security", "--offline=yes", "--threshold=20", unit)
+            output("systemd-analyze", "security", "--offline=yes", "--threshold=20", unit)
             unit.write_text(unit.read_text().replace("=/usr/bin/pawl", f"={self.root}/usr/bin/pawl"))
             result = attempt("systemd-analyze", "verify", "--man=no", "--recursive-errors=no", unit)
             self.assertEqual((0, ""), (result.returncode, result.stderr))

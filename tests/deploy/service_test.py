@@ -73,12 +73,16 @@ class Service(ServiceTest):
         self.assertIn("next shop/orders 1",
                       workstation.shell(TERMINAL + "pawl init; pawl next-sequence shop/orders --create"))
 
-    def test_scheduled_backups(self):
+    def test_continuous_backup(self):
         nodes, workstation = self.secured_cluster()
-        for block in shell_blocks("docs/backups.md", "Scheduled backups"):
+        for block in shell_blocks("docs/backups.md", "Back up continuously"):
             (workstation if block.startswith("# On the workstation") else nodes[0]).shell(TERMINAL + block)
-        self.assertIn("pawl-backup.service", nodes[0].shell("systemctl list-timers"))
-        self.assertIn("verified", nodes[0].shell("pawl verify-backup /var/lib/pawl-backups/*"))
+        nodes[0].wait_for("pawld restore --check /var/lib/pawl-backups | grep 'It covers'")
+        # An upgrade turns the enabled timer of 0.5.0 into the service.
+        nodes[0].shell("systemctl disable --now pawl-backup; mkdir -p /etc/systemd/system/timers.target.wants; "
+                       "ln -s /usr/lib/systemd/system/pawl-backup.timer /etc/systemd/system/timers.target.wants/; "
+                       "dpkg-reconfigure pawl")
+        nodes[0].shell("systemctl is-enabled pawl-backup && systemctl is-active pawl-backup")
 
     def test_life_cycle_keeps_the_data(self):
         node = self.node("a")

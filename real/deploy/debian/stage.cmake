@@ -8,7 +8,6 @@ stage(../pawld.conf etc/pawl/pawld.conf)
 stage(../pawld.service usr/lib/systemd/system/pawld.service)
 stage(../backup.conf etc/pawl/backup.conf)
 stage(../pawl-backup.service usr/lib/systemd/system/pawl-backup.service)
-stage(../pawl-backup.timer usr/lib/systemd/system/pawl-backup.timer)
 stage(lintian-overrides usr/share/lintian/overrides/pawl)
 
 # Honors SOURCE_DATE_EPOCH.

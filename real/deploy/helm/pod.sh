@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # The container's command, readiness probe and preStop hook, and the restore or recovery of a cluster.
-# Usage: sh pod.sh start FLAG... | ready | wait-to-stop SECONDS | restore [FLAG...] <BACKUP
+# Usage: sh pod.sh start FLAG... | ready | wait-to-stop SECONDS | restore [FLAG...] [DIRECTORY | <BACKUP]
 #        sh pod.sh send >ARCHIVE | receive <ARCHIVE | recover [FLAG...] | zone
 set -eu
 
@@ -112,7 +112,10 @@ restore() {
   if [ "$id" != 1 ] || [ -z "${AWAIT_RESTORE:-}" ]; then
     refuse "run this in pod ${POD_NAME%-*}-0 of a release with restore=true"
   fi
-  exec pawld restore --into $data --members "$(initial_members)" "$@" -
+  last=
+  for last; do :; done
+  [ -d "$last" ] || set -- "$@" -
+  exec pawld restore --into $data --members "$(initial_members)" "$@"
 }
 
 # Sets this pod's data aside, so that it later joins the recovered cluster with an empty directory.

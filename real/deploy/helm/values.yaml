@@ -33,17 +33,17 @@ etcd:
   enabled: false
 
 backup:
-  # A cron schedule, such as "0 * * * *". Empty disables backups.
-  schedule: ""
-  # How many backups remain.
-  keep: 48
-  # Required with a schedule: an existing volume claim for the files.
+  # An existing volume claim for the files. It turns backups on: a pod then archives every write.
   claimName: ""
-  # A secret whose key `token` is the token of a user with the backup right. Empty without authentication.
+  # A secret whose key `token` is the token of a user with the backup right. Required unless `insecure` is set.
   tokenSecretName: ""
+  # How many hours back the archive reaches. With a schedule, how many backups remain.
+  keep: 48
+  # A cron schedule, such as "0 * * * *", for single backup files in place of the archive.
+  schedule: ""
   # A shell command that copies $PAWL_BACKUP_FILE to object storage. A backup then counts only if it succeeds.
   upload: ""
-  # A shell command that deletes the copy of $PAWL_BACKUP_NAME when that backup is rotated out.
+  # A shell command that deletes the copy of $PAWL_BACKUP_NAME when that file has expired.
   prune: ""
   # A secret whose keys become environment variables of those commands, such as rclone's settings.
   envSecretName: ""
