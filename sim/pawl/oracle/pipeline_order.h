@@ -1,10 +1,12 @@
 #pragma once
 // Checks that the writes which a node accepts for forwarding take effect in their order of arrival, or not at
 // all. A Redis pipeline relies on this. It holds only on links that keep messages in order, as TCP does.
+// A large write waits for the links, so only the requests of its own connection must stay behind it.
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 
@@ -28,11 +30,15 @@ class PipelineOrder {
   struct Pipeline {
     NodeId node;
     std::uint64_t boot = 0;
+    /// Without one, the pipeline is all that the node has received.
+    node::ConnectionId connection = node::kNoPipeline;
     auto operator<=>(const Pipeline&) const = default;
   };
   struct Position {
     Pipeline pipeline;
     std::uint64_t arrival = 0;
+    /// It is large, or its connection has had a large write.
+    bool may_wait = false;
   };
   struct Done {
     std::uint64_t arrival = 0;
@@ -44,6 +50,10 @@ class PipelineOrder {
     std::uint64_t renewed = 0;
   };
 
+  /// Returns the pipelines within which the request keeps its place.
+  static std::vector<Pipeline> pipelines_of(const Position& position);
+  void check_order(const CommittedEntry& entry, std::size_t at, const Pipeline& pipeline,
+                   std::uint64_t arrival);
   void note_use(const Pipeline& pipeline, const std::string& lock, std::uint64_t token, ClaimUse use);
 
   Findings* findings_;
@@ -54,6 +64,7 @@ class PipelineOrder {
   /// Renewals without a key may succeed without an entry, so only their responses show them.
   std::map<ClientRef, Position> renewals_;
   std::map<Pipeline, Done> latest_;
+  std::set<Pipeline> with_large_writes_;
   std::map<std::tuple<Pipeline, std::string, std::uint64_t>, ClaimUse> claims_;
 };
 
