@@ -161,7 +161,7 @@ void Bounds::check_under_way(const NodeStep& step) const {
 void Bounds::check_log(const NodeStep& step, const DiskImage& disk) const {
   const std::uint64_t kept = options_.raft.compaction_keep;
   const LogIndex base = step.status.raft.base.index;
-  if (disk.applied() <= base.plus(kept + kept / 4)) return;
+  if (has_archiver_ || disk.applied() <= base.plus(kept + kept / 4)) return;
   // A new leader knows of nobody yet, of itself either, until its first entry is on its disk.
   const raft::Raft& raft = step.machine.raft();
   const auto newest = raft.term_at(step.status.raft.durable);

@@ -17,7 +17,9 @@ namespace pawl::sim {
 class Bounds {
  public:
   /// `options` are those of every node.
-  Bounds(const node::Options& options, Findings& findings) : options_(options), findings_(&findings) {}
+  /// An archiver may need any entry that the limits of the log allow.
+  Bounds(const node::Options& options, Findings& findings, bool has_archiver = false)
+      : options_(options), findings_(&findings), has_archiver_(has_archiver) {}
 
   /// `disk` is the durable image of the node that took the step.
   void stepped(const NodeStep& step, const DiskImage& disk);
@@ -36,6 +38,7 @@ class Bounds {
 
   node::Options options_;
   Findings* findings_;
+  bool has_archiver_;
   /// Of all that any node has written.
   std::uint32_t largest_entry_bytes_ = 0;
 };

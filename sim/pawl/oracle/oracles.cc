@@ -19,7 +19,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       logs_(nodes, beginning, findings, options.raft.members.level),
       promises_(nodes, findings),
       refusals_(nodes, options, !assumptions.uses_store, findings),
-      bounds_(options, findings),
+      bounds_(options, findings, assumptions.has_archiver),
       quotas_(nodes, options.quota, findings, options.evicts()),
       claims_(nodes, findings),
       attention_(nodes, options.raft.election_timeout, findings),

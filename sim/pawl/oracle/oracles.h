@@ -33,6 +33,7 @@ struct Assumptions {
   bool has_ordered_links = false;
   bool uses_store = false;
   SimTime keeps_leaders_from = kSimNever;
+  bool has_archiver = false;
 };
 
 class Oracles {
