@@ -5,7 +5,7 @@ pawl_library(pawl_under_test
   disk_image.cc folder.cc group_steps.cc impatient_operator.cc log_files.cc node.cc phases.cc render.cc render_store.cc system.cc system_oracles.cc tell.cc
   wire/byte_forms.cc wire/lies.cc wire/round_trip.cc wire/stored_versions.cc
   client/chronicle.cc client/listings.cc client/locks.cc client/malformed.cc client/scripts.cc
-  client/pipelines.cc client/renewals.cc client/session.cc client/strange_keys.cc client/transactions.cc
+  client/pipelines.cc client/renewals.cc client/session.cc client/slow_links.cc client/strange_keys.cc client/transactions.cc
   store/counters.cc store/idempotency_records.cc store/lock_model.cc store/retries.cc store/roots.cc store/sequence_model.cc store/validity.cc
   oracle/refusal_causes.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_order.cc oracle/lock_service.cc
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
@@ -18,6 +18,7 @@ pawl_library(pawl_under_test
   store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
   scenario/draw.cc scenario/draw_store.cc scenario/draw_zones.cc scenario/scenario.cc scenario/validate.cc
   restore/contents_check.cc restore/disasters.cc restore/old_cluster.cc restore/restored_node.cc restore/service_check.cc
+  restore/archive_host.cc restore/archive_trial.cc
   restore/copies.cc restore/meetings.cc restore/neighbourhood.cc restore/regroup_check.cc restore/source_return.cc
   oracle/cost.cc oracle/responses.cc store/accounting.cc store/key_ages.cc store/request_limits.cc store/told_leases.cc
   oracle/lease_bound.cc store/reply_order.cc store/workloads_pipeline.cc

@@ -125,6 +125,11 @@ void PawlNode::take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& 
 
 void PawlNode::note(Instant now, const node::Input& input) {
   if (std::holds_alternative<node::FromClient>(input)) operator_until_ = now + kOperatorStays;
+  if (const auto* arriving = std::get_if<node::BytesArriving>(&input)) {
+    const std::uint64_t life = pulse_of(arriving->peer, pulses_).life;
+    std::erase_if(pulses_, [&](const PulseHeard& it) { return it.from == arriving->peer; });
+    pulses_.push_back({.from = arriving->peer, .life = life, .at = now});
+  }
   const auto* message = std::get_if<node::FromPeer>(&input);
   if (message == nullptr) return;
   if (bytes_) bytes_->received(*message);
@@ -170,6 +175,12 @@ bool PawlNode::is_out_of_order(const Received<Pawl>& received) {
 
 /// What was meant for an earlier folder of this node is none of this one's.
 void PawlNode::take(Instant now, Received<Pawl>&& received, std::vector<node::Input>& taken) {
+  if (received.message.is_incomplete) {
+    if (received.message.to == first().options().self &&
+        received.message.life >= (peers_.contains(received.from) ? peers_.at(received.from).life : 0))
+      taken.emplace_back(node::BytesArriving{received.message.from});
+    return;
+  }
   if (has_ordered_links_ && is_out_of_order(received)) return;
   PawlMessage& message = received.message;
   Peer& peer = peers_[received.from];

@@ -41,6 +41,8 @@ struct PawlMessage {
   std::vector<node::PeerMessage> parts{};
   /// Counts the messages of that start from 1 where links are ordered; otherwise 0.
   std::uint64_t number = 0;
+  /// It has no parts, and stands for the first bytes of a message that is still arriving.
+  bool is_incomplete = false;
 };
 
 struct PawlRequest {

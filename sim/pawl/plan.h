@@ -56,6 +56,9 @@ enum class Script : std::uint8_t {
   Rival,             ///< requests that conflict with a prepared transaction
   Restores = 80,     ///< takes backups, and restores them later
   Recovers,          ///< recovers from some of the nodes' disks
+  Archives,          ///< follows the cluster as an archiver, and restores its moments
+  LargeValues,       ///< stores large values in bursts
+  Coordination,      ///< takes numbers and renews a lock at the leader, beside those values
 };
 
 constexpr bool is_store_script(Script script) { return script >= Script::KeyWriter; }

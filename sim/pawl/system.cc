@@ -250,8 +250,12 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
   std::optional<ByteForms> bytes;
   if (boot.plan.goes_through_bytes)
     bytes.emplace(options.raft.self, boot.plan.cached_bytes_max, boot.plan.frame_bytes_max);
-  return PawlNode(node::Node(options, std::move(boots), boot.now, choices), boot.life, std::move(bytes),
-                  boot.plan);
+  node::Node node(options, std::move(boots), boot.now, choices);
+  // The simulated archiver sends no reports, so a node keeps all that its limits allow.
+  for (GroupId group; boot.plan.has_clients(Script::Archives) && group.value < options.groups;
+       group = group.next())
+    node.keep_entries_after(group, LogIndex{});
+  return PawlNode(std::move(node), boot.life, std::move(bytes), boot.plan);
 }
 
 bool Pawl::bears_a_loss(const PawlNode& leader, std::span<const Folder* const> folders) {
@@ -321,6 +325,14 @@ Pawl::Message Pawl::over_the_wire(HostId, HostId, const Message& message) {
   Message read = message;
   read.parts = round_trip({message.from, message.parts}, cache).messages;
   return read;
+}
+
+std::uint64_t Pawl::bytes_of(const Message& message) {
+  std::uint64_t bytes = 0;
+  wire::EntryCache cache(kFrameBytesMax);
+  for (const std::string& frame : wire::encode_envelopes({ClusterId{1}, message.from}, message.parts, cache))
+    bytes += frame.size();
+  return bytes;
 }
 
 std::function<void(PawlSession&)> Pawl::script(const ClientPlan& plan) {

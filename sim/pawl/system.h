@@ -139,6 +139,12 @@ struct Pawl {
   static constexpr bool kChecksOwnHistory = true;
   static std::span<const OracleRule> rules() { return rules_of_pawl(); }
   static Message over_the_wire(HostId from, HostId to, const Message& message);
+  /// For links with a bandwidth: the size of the message, and what its receiver sees of it while it is
+  /// arriving.
+  static std::uint64_t bytes_of(const Message& message);
+  static Message beginning_of(const Message& message) {
+    return {.from = message.from, .to = message.to, .life = message.life, .is_incomplete = true};
+  }
 
   static std::function<void(PawlSession&)> script(const ClientPlan& plan);
   /// Who asks after the faults, and at the end.

@@ -12,6 +12,7 @@
 #include "sim/pawl/store/oracle.h"
 #include "sim/pawl/store/reply_order.h"
 #include "sim/pawl/system.h"
+#include "sim/world/clock.h"
 
 namespace pawl::sim {
 namespace {
@@ -38,7 +39,8 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
     groups_.emplace_back(plan.hosts, plan.options, plan.beginning.of_group(group, plan.options.groups),
                          findings, group,
                          Assumptions{plan.clock.drift_ppm_max, plan.has_ordered_links, plan.uses_store(),
-                                     plan.service.keeps_leaders ? SimTime{} + plan.span.warmup : kSimNever});
+                                     plan.service.keeps_leaders ? SimTime{} + plan.span.warmup : kSimNever,
+                                     plan.has_clients(Script::Archives)});
     disks_.emplace_back(plan.hosts, &empty_);
   }
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
@@ -96,7 +98,9 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
     if (cost_) cost_->answered(answer.reply);
     reply_order_->answered(answer.reply, store_->order().state().keys);
   }
-  if (old_cluster_) old_cluster_->stepped(step.host, step.node.node(), store_->order());
+  if (old_cluster_)
+    old_cluster_->stepped(step.host, step.node.node(), step.shown,
+                          WallTime{kWallBegin.ns + findings_->now().ns}, store_->order());
   if (disk_growth_)
     disk_growth_->stepped(node_of(step.host), step.node.node(),
                           step.effects.write ? &step.effects.write->content : nullptr);
@@ -220,7 +224,9 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
                         {client, asked.content, asked.when_not_leader, kNever, asked.connection});
   store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content,
                 asked.when_not_leader);
-  if (!between_) return groups_.front().asked(node_of(host), {client, asked.content, asked.when_not_leader});
+  if (!between_)
+    return groups_.front().asked(node_of(host),
+                                 {client, asked.content, asked.when_not_leader, kNever, asked.connection});
   // A pipeline holds requests and responses back, and repeats reads. ReplyOrder checks the outcome.
   if (asked.connection == node::kNoPipeline) between_->routing.asked(node_of(host), client, asked.content);
   between_->repose.asked();

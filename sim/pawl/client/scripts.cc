@@ -289,6 +289,9 @@ PawlSession::Body script_of(Script script) {
     case Script::Rival: return rival_script;
     case Script::Restores: return restores_script;
     case Script::Recovers: return recovers_script;
+    case Script::Archives: return archives_script;
+    case Script::LargeValues: return large_values_script;
+    case Script::Coordination: return coordination_script;
   }
   return next_script;
 }

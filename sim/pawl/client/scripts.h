@@ -12,7 +12,7 @@ namespace pawl::sim {
 PawlSession::Body script_of(Script script);
 
 // Scripts that have a file of their own: listings.cc, strange_keys.cc, malformed.cc, transactions.cc,
-// locks.cc, renewals.cc, pipelines.cc.
+// locks.cc, renewals.cc, pipelines.cc, slow_links.cc.
 void lister_script(PawlSession& me);
 void free_keys_script(PawlSession& me);
 void odd_keys_script(PawlSession& me);
@@ -23,6 +23,8 @@ void hoarder_script(PawlSession& me);
 void keeper_script(PawlSession& me);
 void renewer_script(PawlSession& me);
 void pipeline_script(PawlSession& me);
+void large_values_script(PawlSession& me);
+void coordination_script(PawlSession& me);
 
 /// Creates the group's sequences; all clients of the group do, and only one of each create is new.
 void create_all(PawlSession& me);

@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 41> kRules{{
+  static constexpr std::array<OracleRule, 42> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -86,6 +86,10 @@ std::span<const OracleRule> rules_of_pawl() {
       {kMembership,
        "A leader makes one membership change at a time, by joint consensus, after committing in its own "
        "term, and only if it can reach a majority of the new voters (Raft thesis 4.1 to 4.3)."},
+      {kBulkYields,
+       "While links are only slow, a number, a lock or a renewal waits for at most two of the largest "
+       "values, and a "
+       "large write that is retried is stored."},
       {kRestore,
        "A restored or recovered cluster equals the backup or the surviving data, plus the documented "
        "changes. "

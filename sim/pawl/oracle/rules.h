@@ -42,6 +42,7 @@ inline constexpr std::string_view kSafeUpgrade = "safe-upgrade";
 inline constexpr std::string_view kOneCluster = "one-cluster";
 inline constexpr std::string_view kMemberStays = "sound-member-stays";
 inline constexpr std::string_view kMembership = "safe-membership-change";
+inline constexpr std::string_view kBulkYields = "bulk-data-yields";
 inline constexpr std::string_view kRestore = "safe-restore";
 inline constexpr std::string_view kPipeline = "pipeline-order";
 inline constexpr std::string_view kSerializable = "strictly-serializable";

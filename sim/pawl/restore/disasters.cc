@@ -20,6 +20,7 @@
 #include "core/recovery/regroup.h"
 #include "core/wire/entry.h"
 #include "core/wire/request_page.h"
+#include "sim/pawl/restore/archive_trial.h"
 #include "sim/pawl/restore/checks.h"
 #include "sim/pawl/restore/copies.h"
 #include "sim/pawl/restore/meetings.h"
@@ -109,6 +110,58 @@ class Disasters {
     const auto first =
         check({old_, true, options, *result, began, ended, false, window.first.front()}, window);
     if (first && chance("restore.twice", 25)) restore_again(*first, options, restore);
+  }
+
+  /// The parts of a backup file; none if the attempt fails.
+  std::vector<v1::BackupPart> take_base() {
+    const std::uint64_t id = (std::uint64_t{me_.number()} << 32U) + ++backups_;
+    const Captures captures = back_up(id);
+    if (captures.empty()) return {};
+    std::vector<v1::BackupPart> parts(1);
+    v1::BackupHeader& header = *parts.front().mutable_header();
+    header.set_id(id);
+    header.set_cluster_name("old");
+    header.set_groups(group_count());
+    header.set_feature_level(me_.level());
+    header.set_time((kWallBegin.ns + me_.now().ns) / seconds(1).ns);
+    for (const auto& capture : captures) {
+      const recovery::CapturedGroup& group = capture->log.groups().front();
+      v1::BackupPart& part = parts.emplace_back();
+      part.set_group(group.id.value);
+      part.mutable_checkpoint()->set_index(group.checkpoint.index.value);
+      part.mutable_checkpoint()->set_time_ns(group.checkpoint.time.ns);
+      for (const auto& [key, value] : encode_rows(capture->rows)) {
+        v1::BackupRow& row = *part.add_rows();
+        row.set_key(key);
+        row.set_value(value);
+      }
+      for (const raft::Entry& entry : group.entries) part.add_entries(wire::encode_entry(entry));
+      part.set_state_hash(group.state_hash);
+    }
+    return parts;
+  }
+
+  /// The contents are checked without the later values, which change the sequences, and the service with
+  /// them.
+  void restore_from(const ArchiveHost& host) {
+    ArchiveTrial trial(host, me_);
+    if (chance("archive.is_checked", 20)) report(trial.check_coverage(values_));
+    const auto state = trial.replay(values_);
+    if (!state) return report(trial.check_refusal(state.error()));
+    const auto level = static_cast<FeatureLevel>(state->header.feature_level());
+    recovery::RebuildOptions options = draw_options(0);
+    options.taken_at = WallTime{microseconds(static_cast<std::int64_t>(state->time_us)).ns};
+    const auto moment =
+        rebuild(options, [&] { return recovery::restore(state->states, level, options, values_); });
+    if (!moment) return;
+    const Window& window = trial.window();
+    report(check_contents({old_, true, options, *moment, SimTime{}, me_.now(), false, window.first.front()},
+                          window, RestoredNode(*moment, values_, options.now, me_.choices())));
+    const auto result = rebuild(
+        options, [&] { return recovery::restore(state->states, level, options, values_, state->later); });
+    if (!result) return;
+    report(trial.check_later_values(*result));
+    check({old_, false, options, *result, SimTime{}, me_.now(), false, window.first.front()}, std::nullopt);
   }
 
   void lose_nodes_and_recover() {
@@ -419,6 +472,17 @@ class Disasters {
 void restores_script(PawlSession& me) {
   Disasters disasters(me);
   for (me.think(); me.goes_on(); me.think()) disasters.back_up_and_restore();
+}
+
+void archives_script(PawlSession& me) {
+  Disasters disasters(me);
+  ArchiveHost host(me, [&] { return disasters.take_base(); });
+  while (me.goes_on()) {
+    host.advance();
+    if (!host.moments().empty() && me.choices().chance("archive.is_restored", 50'000))
+      disasters.restore_from(host);
+  }
+  if (!host.moments().empty()) disasters.restore_from(host);
 }
 
 void recovers_script(PawlSession& me) {

@@ -9,5 +9,6 @@ class PawlSession;
 
 void restores_script(PawlSession& me);
 void recovers_script(PawlSession& me);
+void archives_script(PawlSession& me);
 
 }  // namespace pawl::sim

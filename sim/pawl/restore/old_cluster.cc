@@ -11,16 +11,22 @@
 namespace pawl::sim {
 
 bool OldCluster::is_needed_by(const Plan& plan) {
-  return plan.has_clients(Script::Restores) || plan.has_clients(Script::Recovers);
+  return plan.has_clients(Script::Restores) || plan.has_clients(Script::Recovers) ||
+         plan.has_clients(Script::Archives);
 }
 
 void OldCluster::died(HostId host) {
   hosts_[host.value].is_up = false;
+  hosts_[host.value].serving.reset();
   for (const auto& each : captures_)
     if (const auto it = each.lock(); it && it->host == host && !it->has_succeeded) it->has_succeeded = false;
 }
 
-void OldCluster::stepped(HostId host, const node::Node& node, const SerialOrder& order) {
+void OldCluster::stepped(HostId host, const node::Node& node, Now now, WallTime true_wall,
+                         const SerialOrder& order) {
+  hosts_[host.value].serving = {&node, now};
+  clock_lead_ = std::max(clock_lead_, now.wall - true_wall);
+  last_serial_ = order.state().serial();
   // Only a hold lets a group lag behind the model.
   for (GroupId group; group.value < serials_.size(); group = group.next())
     if (const GroupReplay& replay = order.replay(group); !replay.machine().ledger().has_holds())
@@ -47,6 +53,11 @@ std::shared_ptr<OldCluster::Capture> OldCluster::capture(std::uint64_t backup_id
 std::uint64_t OldCluster::serial_at(GroupId group, LogIndex index) const {
   const auto after = serials_[group.value].upper_bound(index);
   return after == serials_[group.value].begin() ? 0 : std::prev(after)->second;
+}
+
+std::uint64_t OldCluster::serial_from(GroupId group, LogIndex index) const {
+  const auto found = serials_[group.value].lower_bound(index);
+  return found == serials_[group.value].end() ? last_serial_ : found->second;
 }
 
 node::Ask as_modelled(const node::Ask& ask) {
