@@ -70,7 +70,7 @@ class Hosts final : public Victims {
     if (is_up(host)) die(at(host), down);
   }
   void doom(HostId host, const Doom& doom) override;
-  void pardon(HostId host) override { at(host).doom.reset(); }
+  void pardon(HostId host) override;
   void pause(HostId host, Duration lasts) override;
   void resume(HostId host) override;
   void leave(HostId host) override { feed(host, Leave{}); }

@@ -66,6 +66,15 @@ void Hosts<S>::tell_death(const Host& host, Story::WritesAtDeath writes) {
   }
 }
 
+/// The verdicts of real programs count a fault from its beginning, so for them it must strike after all.
+template <System S>
+void Hosts<S>::pardon(HostId id) {
+  Host& host = at(id);
+  if constexpr (requires { S::kDoomedStepWithin; })
+    if (host.doom) execute_doom(host);
+  host.doom.reset();
+}
+
 template <System S>
 void Hosts<S>::doom(HostId id, const Doom& doom) {
   Host& host = at(id);
