@@ -23,7 +23,7 @@ pawl_library(pawl_sim
   system/small_bounds.cc
   isolation/isolate.cc isolation/remote_run.cc isolation/shared_log.cc isolation/worker.cc
   oracle/campaign_counts.cc oracle/counts.cc oracle/findings.cc oracle/history_check.cc
-  run/coverage_report.cc run/determinism.cc run/site_faults.cc base/strings.cc base/subprocess.cc base/user_files.cc
+  run/coverage_report.cc run/determinism.cc run/site_faults.cc base/secrets.cc base/strings.cc base/subprocess.cc base/user_files.cc
   run/campaign.cc oracle/floors.cc run/marks.cc run/performance.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hold_places.cc search/hush.cc search/minimize.cc search/reduce.cc
   search/saved_faults.cc search/shorten.cc search/smallest.cc search/trials.cc

@@ -17,6 +17,7 @@
 #include "checker/check.h"
 #include "checker/history/event_reader.h"
 #include "checker/page/page_of.h"
+#include "sim/base/secrets.h"
 #include "sim/base/user_files.h"
 #include "sim/evidence/named_values.h"
 #include "sim/evidence/plots.h"
@@ -81,6 +82,7 @@ Witnessed witness(const Runner& runner, RunSettings settings, const fs::path& fo
     seen.event_offsets.push_back(seen.trace.size());
   };
   seen.result = runner(settings);
+  if (!seen.result.secrets.empty()) seen.trace = Secrets(seen.result.secrets).mask(seen.trace);
   return seen;
 }
 

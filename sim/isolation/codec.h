@@ -55,7 +55,7 @@ PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)
 PAWL_SIM_MEMBERS(Choice, label, number, chosen, count, quiet)
 PAWL_SIM_MEMBERS(RunResult, seed, violation, unknown, floors, events, simulated, hash, figures, mark_counts,
                  strikes, recovery, edn, checker_model, fit, checker_init, host_names, is_unsupported,
-                 was_interrupted, performance, sites, kills_by_site, counts)
+                 was_interrupted, performance, sites, kills_by_site, secrets, counts)
 PAWL_SIM_MEMBERS(FaultSite, id, kind, visits, needs_space, is_end, is_spared, text, functions)
 PAWL_SIM_MEMBERS(Performance, operations, answers, messages, latencies, stable_latency)
 PAWL_SIM_MEMBERS(Latencies, counts)

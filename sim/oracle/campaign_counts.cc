@@ -12,10 +12,13 @@ constexpr std::uint64_t kAnsweredPercentMin = 5;
 
 /// Returns a text such as "3 calls (2 read, 1 write)".
 std::string counts_text(std::string_view noun, Counted what, const CountSum& counts) {
+  constexpr std::size_t kCallKindsSizeMax = 300;
   const std::uint64_t total = counts.total(what);
   std::string parts;
   for (const Count& count : counts.of(what))
-    if (count.total > 0 && !count.name.empty())
+    if (what == Counted::AnsweredCalls && parts.size() > kCallKindsSizeMax)
+      parts += parts.ends_with(" and others") ? "" : " and others";
+    else if (count.total > 0 && !count.name.empty())
       parts += fmt::format("{}{} {}", parts.empty() ? "" : ", ", count.total, count.name);
   return fmt::format("{} {}{}{}", total, noun, total == 1 ? "" : "s",
                      parts.empty() ? "" : " (" + parts + ')');
@@ -42,6 +45,10 @@ std::string never_succeeded(const CountSum& counts) {
         return fmt::format("the property \"{}\" was never reached; {}", property.name, required.example);
   for (const Count& count : counts.of(Counted::SuccessfulCalls))
     if (count.total == 0) return fmt::format("no {} call ever succeeded", count.name);
+  for (const Count& count : counts.of(Counted::SuccessfulRequests))
+    if (count.total == 0)
+      return fmt::format("no request of a driver ever succeeded; check its addresses and its login: {}",
+                         count.example);
   return {};
 }
 

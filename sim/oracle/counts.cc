@@ -41,7 +41,8 @@ std::uint64_t CountSum::total(Counted what, const std::string& name) const {
 std::span<const std::string_view> counted_names() {
   // clang-format off
   static constexpr auto kNames = std::to_array<std::string_view>({
-      "successful_calls", "answered_calls", "unanswered_calls", "ended_commands", "faults", "holds", "restarts",
+      "successful_calls", "answered_calls", "unanswered_calls", "successful_requests", "ended_commands",
+      "faults", "holds", "restarts",
       "unfinished_drivers", "failovers", "shown_leaders", "aimless_faults", "runs", "site_faults", "functions",
       "runs_without_faults", "runs_meant_to_have_faults", "fault_ms", "unavailable_ms", "property_held",
       "property_failed", "property_required", "property_named", "property_known", "property_answers"});

@@ -17,6 +17,9 @@ enum class Counted : std::uint8_t {
   SuccessfulCalls,
   AnsweredCalls,
   UnansweredCalls,
+  /// The requests that have succeeded, of drivers without a history. The example is the last answer to one
+  /// that has not.
+  SuccessfulRequests,
   /// By host, the commands that ran to their end and were judged by their exit status.
   EndedCommands,
   /// By kind of fault, those that struck.

@@ -2,9 +2,12 @@
 # docs/internals/supervisor.md is a map of the folders.
 find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(request_codecs REQUIRED IMPORTED_TARGET GLOBAL libnghttp2 zlib libbrotlidec libzstd)
 
-add_sources(requests requests conversation http mysql payload postgres redis request_kinds transcript turns)
-pawl_library(pawl_sim_requests ${requests} LIBS pawl_sim_workloads Boost::headers)
+add_sources(requests requests amqp conversation http http2 http_message mysql payload postgres redis request_kinds
+            stream_delay transcript turns)
+pawl_library(pawl_sim_requests ${requests} LIBS pawl_sim_workloads Boost::headers PkgConfig::request_codecs protobuf::libprotobuf)
 
 if(TARGET PkgConfig::seccomp)
   # Programs under test load it, so it takes none of this build's flags.
@@ -49,12 +52,12 @@ add_sources(rest containers compose_file container_setup image_files image_store
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest properties evaluation property_schedule)
 add_sources(rest plan actions cluster run_style)
-add_sources(rest service driver_history http_calls leader_watch member_watch members service_watch)
+add_sources(rest service driver_history leader_watch member_watch members open_calls request_watch service_watch)
 add_sources(rest faults fault_mix fault_scheduler run_holds site_table site_triggers)
 add_sources(rest run member_stops phases test_composer)
 add_sources(rest roles client_role command_role host_faults node_role operated_role properties_role request_sites role server_role
             test_commands tool_role traffic workload_run)
-add_sources(rest system program_plan run_results system)
+add_sources(rest system masking program_plan run_results system)
 add_sources(rest cli cluster_reader command command_line compose_servers consistency_models flags host_directories
             init_verb node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 pawl_library(pawl_sim_programs ${rest}

@@ -122,6 +122,8 @@ struct RunResult {
   /// With them: for each kill or power cut that struck by time, the kill at a site that comes closest, as in
   /// RunSettings::at_site.
   std::string kills_by_site{};
+  /// As Secrets::values(), if the run has a story. Its trace may show one before the run has learnt it.
+  std::vector<std::string> secrets{};
   /// What the campaign adds up.
   std::vector<Count> counts{};
 

@@ -233,4 +233,16 @@ Story::Write* Story::write(std::uint64_t number) {
   return number < writes_dropped_ ? nullptr : &writes_[number - writes_dropped_];
 }
 
+void Story::rewrite_texts(const std::function<std::string(std::string_view)>& rewrite) {
+  const auto apply = [&](std::string& text) { text = rewrite(text); };
+  for (Snapshot& snapshot : before_) std::ranges::for_each(snapshot.values, apply);
+  for (Step& step : steps_) std::ranges::for_each(step.changes, apply, &Step::Change::text);
+  for (Flight& flight : flights_) apply(flight.told.text);
+  for (Write& write : writes_) apply(write.told.text);
+  std::ranges::for_each(faults_, apply, &Fault::detail);
+  std::ranges::for_each(moments_, apply, &Moment::text);
+  std::ranges::for_each(calls_, apply, &Call::request);
+  std::ranges::for_each(calls_, apply, &Call::answer);
+}
+
 }  // namespace pawl::sim

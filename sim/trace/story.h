@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -140,6 +141,9 @@ class Story {
   void happened(SimTime at, HostNumber host, std::string text);
   /// The run is over: what still stands, stood until now, and these are the calls of its clients.
   void ended(SimTime at, std::vector<Call> calls);
+
+  /// Replaces each text that a system has told.
+  void rewrite_texts(const std::function<std::string(std::string_view)>& rewrite);
 
   std::uint32_t hosts() const { return static_cast<std::uint32_t>(hosts_.size() - 1); }
   const Vocabulary& vocabulary() const { return vocabulary_; }

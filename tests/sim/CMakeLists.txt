@@ -12,7 +12,8 @@ pawl_test(sim_model_test model_test.cc LIBS pawl_under_test rapidcheck rapidchec
 set_tests_properties(sim_model_test PROPERTIES ENVIRONMENT "RC_PARAMS=max_success=300")
 pawl_test(sim_runs_test runs_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
 pawl_test(sim_any_system_test any_system_test.cc LIBS pawl_sim pawl_sim_scenario LABELS sim)
-pawl_test(sim_programs_test driver_history_test.cc programs/fault_scheduler_test.cc programs/phases_test.cc programs/verdict_test.cc
+pawl_test(sim_programs_test driver_history_test.cc programs/conversation_test.cc
+  programs/fault_scheduler_test.cc programs/phases_test.cc programs/verdict_test.cc
           LIBS pawl_sim_programs LABELS sim)
 pawl_test(sim_whole_files_test whole_files_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
 pawl_exhaustive_case(sim_runs_test Runs.EveryShippedScenarioIsCleanAndNotEmpty)
@@ -93,6 +94,7 @@ external_test(sim_host_test host_test.py sim)
 external_test(sim_sites_test sites_test.py sim Quick)
 external_test(sim_sites_campaign sites_test.py campaign Slow)
 external_test(sim_requests_test requests_test.py sim Quick)
+external_test(sim_judged_requests_test requests_test.py sim Judging)
 external_test(sim_requests_campaign requests_test.py campaign Slow)
 external_test(sim_races_test races_test.py sim Quick)
 external_test(sim_races_campaign races_test.py campaign Slow)

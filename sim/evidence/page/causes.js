@@ -125,5 +125,8 @@ function linksOf(it) {
   if (it.type === 'call') return linksOfCall(it);
   if (it.type === 'entry') return linksOfEntry(it);
   if (it.type === 'flight' && calls[it.call]) return linksOfCall(calls[it.call]).add(it);
+  // An SQL statement is linked to the rest of its transaction, or else to all that its connection sent outside of one.
+  const transaction = it.type === 'flight' && it.text.match(/, connection \d+, (no transaction|transaction \d+)(?=[,\]])/)?.[0];
+  if (transaction) return new Set(flights.filter(f => f.text.includes(transaction + ',') || f.text.includes(transaction + ']')));
   return new Set();
 }

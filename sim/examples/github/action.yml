@@ -48,7 +48,13 @@ runs:
       uses: actions/upload-artifact@v4
       with:
         name: shard-${{ strategy.job-index }}
+        # Credentials are masked in these files. Core files and disks would have them in the clear.
         path: |
           shard-*.json
           shard-*.xml
-          pawl-failures/
+          pawl-failures/*.html
+          pawl-failures/*/*.html
+          pawl-failures/*/*.txt
+          pawl-failures/*/*.edn
+          pawl-failures/*/*.log
+          pawl-failures/*/*.stack

@@ -308,7 +308,7 @@ void HostNetwork::plan_next_visit(Socket& socket) {
   // Nothing tells when a full stand-in has room again. A failed handshake must still leave its listener.
   const bool has_failed_early =
       socket.listener != 0 && !socket.is_in_backlog && connection->state() == TcpConnection::State::Closed;
-  if (has_failed_early || (socket.end.is_open() && !connection->inbox().empty())) touch(socket);
+  if (has_failed_early || (socket.end.is_open() && socket.has_unpassed_bytes())) touch(socket);
 }
 
 void HostNetwork::queue_for_accept(Socket& socket) {
@@ -353,6 +353,10 @@ void HostNetwork::reset(std::uint64_t connection) {
 
 void HostNetwork::set_withheld(std::uint64_t connection, bool is_withheld) {
   if (is_open(connection)) touch(*connected_.at({connection, true})).is_withheld = is_withheld;
+}
+
+void HostNetwork::set_filter(std::uint64_t connection, std::shared_ptr<InboxFilter> filter) {
+  if (is_open(connection)) touch(*connected_.at({connection, true})).filter = std::move(filter);
 }
 
 std::vector<const Socket*> HostNetwork::open_sockets() const {

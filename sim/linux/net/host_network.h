@@ -69,6 +69,8 @@ class HostNetwork {
   void reset(std::uint64_t connection);
   /// What arrives is acknowledged, but the program does not get it.
   void set_withheld(std::uint64_t connection, bool is_withheld);
+  /// Call it again whenever the filter has new output by itself.
+  void set_filter(std::uint64_t connection, std::shared_ptr<InboxFilter> filter);
   /// Port 0 stands for any.
   bool is_listening(std::uint16_t port) const;
   std::set<std::uint16_t> listening_ports() const;

@@ -61,6 +61,8 @@ struct Segment {
     std::string text{};
     /// The start of the request that it answers or continues.
     std::string request{};
+    /// For SQL, it names the connection and the transaction.
+    std::string transaction{};
   };
   Label label{};
 };

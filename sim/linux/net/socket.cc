@@ -35,12 +35,24 @@ bool announce_arrivals(Socket& socket) {
 }
 
 bool pass_inbox(Socket& socket) {
-  const std::string& inbox = socket.connection->inbox();
-  if (inbox.empty()) return false;
-  const ssize_t count = send(socket.end.get(), inbox.data(), inbox.size(), MSG_NOSIGNAL);
+  const auto consume = [&](std::size_t size) {
+    socket.passed_size += size;
+    socket.connection->consume(size);
+  };
+  if (socket.filter) {
+    socket.filter->add(socket.passed_size, socket.connection->inbox());
+    consume(socket.connection->inbox().size());
+  }
+  const std::string& bytes = socket.filter ? socket.filter->output() : socket.connection->inbox();
+  if (bytes.empty()) return false;
+  const ssize_t count = send(socket.end.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
   if (count < 0 && errno == EAGAIN) return false;
   // Any other error means that the program has shut down reading.
-  socket.connection->consume(count < 0 ? inbox.size() : static_cast<std::size_t>(count));
+  const std::size_t size = count < 0 ? bytes.size() : static_cast<std::size_t>(count);
+  if (socket.filter)
+    socket.filter->output().erase(0, size);
+  else
+    consume(size);
   return true;
 }
 
@@ -94,13 +106,13 @@ bool fill_stand_in(Socket& socket) {
     recv(socket.end.get(), filler.data(), kFillerSize, 0);
   }
   has_news |= pass_inbox(socket);
-  if (connection->state() == TcpConnection::State::Closed && (has_failed || connection->inbox().empty())) {
+  const bool has_more = socket.has_unpassed_bytes() || (socket.filter && socket.filter->is_holding());
+  if (connection->state() == TcpConnection::State::Closed && (has_failed || !has_more)) {
     socket.error = connection->error();
     socket.end = FileDescriptor();
     return true;
   }
-  if (!connection->inbox().empty() || !connection->has_peer_finished() ||
-      std::exchange(socket.has_passed_end, true))
+  if (has_more || !connection->has_peer_finished() || std::exchange(socket.has_passed_end, true))
     return has_news;
   shutdown(socket.end.get(), SHUT_WR);
   return true;

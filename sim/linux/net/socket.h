@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "sim/linux/base/file_descriptor.h"
+#include "sim/linux/net/inbox_filter.h"
 #include "sim/linux/net/tcp_connection.h"
 
 namespace pawl::sim::external {
@@ -61,6 +62,10 @@ struct Socket {
   bool has_passed_end = false;
   /// What arrives waits in the connection.
   bool is_withheld = false;
+  /// It is mostly null.
+  std::shared_ptr<InboxFilter> filter{};
+  /// The offset of the next byte that the program or the filter gets.
+  std::uint64_t passed_size = 0;
   /// The deadline of its connection as of the last exchange.
   std::int64_t planned_at = INT64_MAX;
   /// Writes of the program since the stand-in was last drained.
@@ -81,6 +86,11 @@ struct Socket {
   std::size_t datagram_bytes = 0;
   bool is_shut_for_reading = false;
   bool is_shut_for_writing = false;
+
+  /// Whether bytes wait for room in the stand-in.
+  bool has_unpassed_bytes() const {
+    return !connection->inbox().empty() || (filter && !filter->output().empty());
+  }
 
   /// The option's value as this type, or `otherwise` if the program has not set it.
   template <class Value>

@@ -115,6 +115,7 @@ void complete_service(const ComposeService& service, const std::vector<ComposeSe
   for (HostSetup& host : std::span(cluster.hosts).subspan(first)) {
     add_start_order(service, all, cluster, host);
     host.networks = service.networks;
+    host.secrets = service.secrets;
     if (service.replica_count > 1)
       for (auto& [network, names] : host.networks) names.push_back(service.name);
     const bool serves = !service.ports.empty() || host.ready.is_set();

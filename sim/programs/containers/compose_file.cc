@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <set>
 #include <sstream>
@@ -261,8 +262,18 @@ class ServiceReader {
         if (value == nullptr) throw CannotSimulate(fmt::format("compose: {}: {} is not set", key, variable));
         mount.source = value;
       }
+      if (key == "secrets")
+        service_.secrets.push_back(mount.kind == MountRequest::Kind::Text ? mount.source
+                                                                          : content_of_file(mount.source));
       service_.container.mounts.push_back(std::move(mount));
     }
+  }
+
+  /// A directory has none.
+  static std::string content_of_file(const std::string& path) {
+    std::ostringstream content;
+    content << std::ifstream(path, std::ios::binary).rdbuf();
+    return content.str();
   }
 
   void read_dependencies(const Json& dependencies) {

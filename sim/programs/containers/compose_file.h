@@ -36,6 +36,8 @@ struct ComposeService {
   /// The IPv4 addresses that the file gives it.
   std::vector<std::uint32_t> addresses{};
   std::vector<PublishedPort> ports{};
+  /// The contents of its secrets.
+  std::vector<std::string> secrets{};
   /// Another service waits for its end.
   bool is_one_shot = false;
 

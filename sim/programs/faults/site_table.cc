@@ -11,8 +11,6 @@ namespace {
 
 /// A loop over a whole directory must not make a site of each file. Further paths share one.
 constexpr std::size_t kPathsPerPlaceMax = 32;
-/// The same for the requests of one family, whose IDs may look like words.
-constexpr std::size_t kKindsPerFamilyMax = 12;
 constexpr std::size_t kKindShownSize = 300;
 
 std::string owner_text(const SiteOwner& owner) {
@@ -30,16 +28,17 @@ std::string way_text(const SiteOwner& owner, const RequestVisit& request, bool i
                      request.peer_block);
 }
 
-std::uint64_t place_of_family(std::string_view way, const RequestKind& kind) {
-  return Hasher().add(way).add(std::string_view(kind.family)).finish().low;
+std::uint32_t id_of_request(std::string_view way, const RequestKind& kind, const std::string& name) {
+  const std::string_view family = name == kind.pattern ? kind.pattern : kind.family;
+  return site_id(Hasher().add(way).add(family).finish().low, name);
 }
 
 }  // namespace
 
-std::uint32_t SiteTable::id_of(std::uint64_t place, std::string& variant, std::size_t variants_max,
-                               const std::string& others) {
-  if (!places_.contains(site_id(place, variant)) && ++variant_counts_[place] > variants_max) variant = others;
-  return site_id(place, variant);
+std::uint32_t SiteTable::id_of(std::uint64_t place, std::string& path) {
+  if (!places_.contains(site_id(place, path)) && ++path_counts_[place] > kPathsPerPlaceMax)
+    path = "other files";
+  return site_id(place, path);
 }
 
 SiteTable::Entry& SiteTable::visit(const SiteOwner& owner, const SiteCall& call) {
@@ -47,8 +46,7 @@ SiteTable::Entry& SiteTable::visit(const SiteOwner& owner, const SiteCall& call)
   const std::uint64_t place =
       Hasher().add(std::string_view(who)).add(call.program).add(call.call).add(call.stack_hash).finish().low;
   std::string pattern = without_numbers(call.path);
-  const auto [found, is_new] =
-      places_.try_emplace(id_of(place, pattern, kPathsPerPlaceMax, "other files"), entries_.size());
+  const auto [found, is_new] = places_.try_emplace(id_of(place, pattern), entries_.size());
   if (is_new)
     entries_.push_back({{.id = found->first,
                          .needs_space = call.writes_data || call.adds_name,
@@ -63,10 +61,8 @@ SiteTable::Entry& SiteTable::visit(const SiteOwner& owner, const SiteCall& call)
 SiteTable::Entry& SiteTable::visit(const SiteOwner& owner, const RequestVisit& request) {
   const RequestKind& kind = request.exchange->kind;
   const std::string way = way_text(owner, request, request.is_reply);
-  const std::uint64_t place = place_of_family(way, kind);
-  std::string name = kind.name;
-  const auto [found, is_new] =
-      places_.try_emplace(id_of(place, name, kKindsPerFamilyMax, kind.family + " (others)"), entries_.size());
+  const std::string name = kind_names_.add(way, kind);
+  const auto [found, is_new] = places_.try_emplace(id_of_request(way, kind, name), entries_.size());
   if (is_new)
     entries_.push_back({{.id = found->first,
                          .kind = request.is_reply ? FaultSite::Kind::Reply : FaultSite::Kind::Request,
@@ -80,7 +76,8 @@ SiteTable::Entry& SiteTable::visit(const SiteOwner& owner, const RequestVisit& r
 std::pair<std::uint32_t, std::uint64_t> SiteTable::reply_site_of(const SiteOwner& owner,
                                                                  const RequestVisit& request) const {
   const RequestKind& kind = request.exchange->kind;
-  const std::uint32_t id = site_id(place_of_family(way_text(owner, request, true), kind), kind.name);
+  const std::string way = way_text(owner, request, true);
+  const std::uint32_t id = id_of_request(way, kind, kind_names_.find(way, kind));
   const auto found = places_.find(id);
   return {id, found == places_.end() ? 0 : entries_[found->second].site.visits};
 }

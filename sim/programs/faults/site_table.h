@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sim/linux/site_call.h"
-#include "sim/programs/requests/exchange.h"
+#include "sim/programs/requests/request_kinds.h"
 #include "sim/run/site.h"
 
 namespace pawl::sim::external {
@@ -59,15 +59,14 @@ class SiteTable {
   const std::deque<Entry>& entries() const { return entries_; }
 
  private:
-  /// The ID of the site with this variant of a place, such as a path. Beyond `variants_max`, new ones become
-  /// `others`.
-  std::uint32_t id_of(std::uint64_t place, std::string& variant, std::size_t variants_max,
-                      const std::string& others);
+  /// The ID of the site with this path at a place. A place with too many paths changes the new ones.
+  std::uint32_t id_of(std::uint64_t place, std::string& path);
 
   std::deque<Entry> entries_;
   std::map<std::uint32_t, std::size_t> places_;
-  /// For all that identifies a site except its variant, the number of sites that differ only in that.
-  std::map<std::uint64_t, std::size_t> variant_counts_;
+  /// For all that identifies a site except its path, the number of sites that differ only in that.
+  std::map<std::uint64_t, std::size_t> path_counts_;
+  KindNames kind_names_;
   bool names_functions_ = false;
 };
 

@@ -87,6 +87,8 @@ struct HostSetup {
   std::vector<std::string> may_fail{};
   /// Each is NAME=VALUE.
   std::vector<std::string> environment{};
+  /// The contents of its Compose secrets.
+  std::vector<std::string> secrets{};
   /// Further names, which several hosts may share.
   std::vector<std::string> aliases{};
   /// Only of a Compose service: its further names on each of its networks. Services that share no network

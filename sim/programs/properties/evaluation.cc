@@ -70,23 +70,28 @@ Evaluation evaluation_of_query(const StatedProperty& property, const Json& answe
 
 }  // namespace
 
-std::string evaluation_request(const StatedProperty& property, std::span<const ToldCall> new_calls) {
+std::string evaluation_request(const StatedProperty& property, std::span<const ToldCall> new_calls,
+                               bool has_hidden_calls) {
   Json calls = Json::array();
-  for (const ToldCall& call : new_calls)
+  for (const ToldCall& call : new_calls) {
+    Json hidden = Json::object();
+    if (call.is_body_hidden) hidden["body"] = call.body;
+    if (call.is_reply_hidden) hidden["reply"] = call.reply;
     calls.push_back({{"client", call.client},
                      {"request", call.request},
-                     {"body", call.body},
+                     {"body", call.is_body_hidden ? Json() : Json(call.body)},
                      {"outcome", call.end == CallEnd::Done      ? "ok"
                                  : call.end == CallEnd::Refused ? "fail"
                                                                 : "unknown"},
                      {"status", call.status ? Json(*call.status) : Json()},
-                     {"reply", call.reply},
+                     {"grpc_status", call.grpc_status ? Json(*call.grpc_status) : Json()},
+                     {"reply", call.is_reply_hidden ? Json() : Json(call.reply)},
+                     {"hidden", std::move(hidden)},
                      {"at_ms", call.ended.ns / milliseconds(1).ns}});
-  const Json request{{"command", property.command},
-                     {"query", property.query},
-                     {"database", property.database},
-                     {"environment", property.environment},
-                     {"calls", std::move(calls)}};
+  }
+  const Json request{{"command", property.command},          {"query", property.query},
+                     {"database", property.database},        {"environment", property.environment},
+                     {"has_hidden_calls", has_hidden_calls}, {"calls", std::move(calls)}};
   return request.dump(-1, ' ', true, Json::error_handler_t::replace) + '\n';
 }
 
@@ -95,6 +100,7 @@ Evaluation read_evaluation(const StatedProperty& property, const std::string& li
   if (!answer)
     throw CannotSimulate(fmt::format("the runner of the properties printed a line that {}: {}",
                                      answer.error(), excerpt(line, 200)));
+  if (answer->contains("needs")) return {EvaluationResult::Hidden, text_of(member(*answer, "needs"))};
   return property.command.empty() ? evaluation_of_query(property, *answer)
                                   : evaluation_of_command(property, *answer);
 }

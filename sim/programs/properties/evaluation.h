@@ -21,16 +21,19 @@ struct Evaluation {
     /// The command or the query has failed in another way.
     Failed,
     TimedOut,
+    /// Its result depends on a body or on calls that the simulator could not read.
+    Hidden,
   };
   Result result = Result::TimedOut;
   /// The rows, the output or the error.
   std::string evidence{};
 
-  bool is_answer() const { return result != Result::Failed && result != Result::TimedOut; }
+  bool is_answer() const { return result < Result::Failed; }
 };
 
 /// With its line feed. `new_calls` are those that the runner has not had yet.
-std::string evaluation_request(const StatedProperty& property, std::span<const ToldCall> new_calls);
+std::string evaluation_request(const StatedProperty& property, std::span<const ToldCall> new_calls,
+                               bool has_hidden_calls);
 /// Throws CannotSimulate if the line is no answer, if the command cannot be run at all, or if the query has
 /// the wrong form.
 Evaluation read_evaluation(const StatedProperty& property, const std::string& line);

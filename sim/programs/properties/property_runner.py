@@ -13,8 +13,9 @@ if TYPE_CHECKING:
     from typing import Any
 
 CALLS_PATH = "/dev/shm/pawl-calls.jsonl"
+VARIANT_PATH = "/dev/shm/pawl-other-calls.jsonl"
 COLUMNS = {"client": "text", "request": "text", "body": "text", "outcome": "text", "status": "integer", "reply": "text",
-           "at_ms": "bigint"}
+           "at_ms": "bigint", "grpc_status": "integer"}
 POSTGRESQL_CALLS = "json_to_recordset(%s) as calls({})".format(
     ", ".join(f"{name} {kind}" for name, kind in COLUMNS.items()))
 MYSQL_CALLS = "json_table(%s, '$[*]' columns({})) as calls".format(
@@ -25,14 +26,16 @@ POSTGRESQL_BOOLEAN = 16
 MYSQL_INTEGERS = 1, 3, 8
 
 calls: list[dict[str, Any]] = []
+# By the index of a call, the starts of its bodies that are null because they could not be read.
+hidden_bodies: dict[int, dict[str, str]] = {}
 connections: dict[str, Any] = {}
 
 
-def run_command(command: str, environment: list[str]) -> dict[str, Any]:
+def run_command(command: str, environment: list[str], calls_path: str) -> dict[str, Any]:
     import subprocess
     variables = dict(setting.split("=", 1) for setting in environment)
     done = subprocess.run(command, shell=True, stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                          errors="replace", env={**os.environ, "PAWL_CALLS": CALLS_PATH, **variables})
+                          errors="replace", env={**os.environ, "PAWL_CALLS": calls_path, **variables})
     # A traceback ends with its reason.
     return {"status": done.returncode, "output": done.stdout.strip()[:2000], "errors": done.stderr.strip()[-400:],
             "has_failed_assertion": "AssertionError" in done.stderr}
@@ -76,7 +79,7 @@ def only_column(query: str, url: str, columns: Any) -> str | None:
     return "count" if is_count and not re.search(r"\b(having|group\s+by)\b", outermost, re.I) else None
 
 
-def run_query(query: str, url: str) -> dict[str, Any]:
+def run_query(query: str, url: str, told: list[dict[str, Any]]) -> dict[str, Any]:
     parameters = None
     stated = query
     if "pawl_calls" in query.lower():
@@ -84,7 +87,7 @@ def run_query(query: str, url: str) -> dict[str, Any]:
         source = POSTGRESQL_CALLS if url.startswith("postgres") else MYSQL_CALLS
         own = query.strip().rstrip(";").replace("%", "%%")
         query = f"with pawl_calls as (select * from {source}) select * from ({own}\n) as property"
-        parameters = [json.dumps(calls)]
+        parameters = [json.dumps(told)]
     try:
         if url not in connections:
             connections[url] = connect(url)
@@ -99,18 +102,53 @@ def run_query(query: str, url: str) -> dict[str, Any]:
         return {"error": str(error).strip()}
 
 
+def run_with(request: dict[str, Any], told: list[dict[str, Any]] | None) -> dict[str, Any]:
+    """Evaluates the property with other calls. For None, a command finds no file."""
+    if not request["command"]:
+        return run_query(request["query"], request["database"], told or [])
+    with open(VARIANT_PATH, "w") as variant:
+        variant.writelines(json.dumps(call) + "\n" for call in told or [])
+    return run_command(request["command"], request["environment"], VARIANT_PATH + (".absent" if told is None else ""))
+
+
+def essence(answer: dict[str, Any]) -> tuple[Any, ...]:
+    return answer.get("status"), bool(answer.get("errors")), "error" in answer, answer.get("count") == 0
+
+
+def missing_input(request: dict[str, Any], answer: dict[str, Any]) -> str | None:
+    """Names what the property needs and could not be given. It needs a value if another one changes its result."""
+    if not request["command"] and "pawl_calls" not in request["query"].lower():
+        return None
+    if request["has_hidden_calls"] and (not request["command"] or essence(run_with(request, None)) != essence(answer)):
+        return "the calls that TLS has hidden; let the driver use plain HTTP, or write its calls to $PAWL_HISTORY"
+    if not hidden_bodies:
+        return None
+    variants = [[{**call, **hidden_bodies.get(index, {})} for index, call in enumerate(calls)]]
+    # A parser fails on the null and on the start alike.
+    if answer.get("errors") or "error" in answer:
+        variants.append([call for index, call in enumerate(calls) if index not in hidden_bodies])
+    if all(essence(run_with(request, variant)) == essence(answer) for variant in variants):
+        return None
+    return (f"a body that is too long or no text, such as that of `{calls[max(hidden_bodies)]['request']}`; "
+            "leave such calls out, or write them to $PAWL_HISTORY")
+
+
 written_count = 0
 with open(CALLS_PATH, "w") as calls_file:
     for line in sys.stdin:
         # PostgreSQL's text cannot hold a NUL.
         request = json.loads(line, object_hook=lambda fields: {
             name: value.replace("\0", "\ufffd") if isinstance(value, str) else value for name, value in fields.items()})
-        calls += request["calls"]
+        for call in request["calls"]:
+            if starts := call.pop("hidden"):
+                hidden_bodies[len(calls)] = starts
+            calls.append(call)
         if request["command"]:
             calls_file.writelines(json.dumps(call) + "\n" for call in calls[written_count:])
             calls_file.flush()
             written_count = len(calls)
-            answer = run_command(request["command"], request["environment"])
+            answer = run_command(request["command"], request["environment"], CALLS_PATH)
         else:
-            answer = run_query(request["query"], request["database"])
-        print(json.dumps(answer), flush=True)
+            answer = run_query(request["query"], request["database"], calls)
+        needs = missing_input(request, answer)
+        print(json.dumps({"needs": needs} if needs else answer), flush=True)

@@ -21,6 +21,10 @@ struct ToldCall {
   std::optional<std::uint32_t> status{};
   std::string reply{};
   SimTime ended{};
+  std::optional<std::uint32_t> grpc_status{};
+  /// As Body::is_hidden.
+  bool is_body_hidden = false;
+  bool is_reply_hidden = false;
 };
 
 }  // namespace pawl::sim::external

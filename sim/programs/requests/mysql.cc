@@ -26,6 +26,10 @@ constexpr std::uint64_t kUsesTls = 0x800;
 constexpr std::uint64_t kOmitsEof = 0x100'0000;
 constexpr std::uint64_t kHasQueryAttributes = 0x800'0000;
 
+/// These errors have a general SQLSTATE, but a sound server gives them: a database or an index that exists, a
+/// lock that is taken, and a failed check.
+constexpr std::array<std::uint64_t, 6> kMysqlRefusals{1007, 1061, 1205, 3572, 3819, 1020};
+
 enum MysqlCommand : std::uint8_t {
   kQuit = 1,
   kQuery = 3,
@@ -113,14 +117,16 @@ class Mysql final : public Protocol {
     has_switched_ = (capabilities_ & kUsesTls) != 0;
     if (has_switched_) return;
     fields.bytes(28);
-    transcript.begin_request({}, "log in user=" + readable(fields.terminated()));
+    const std::string_view user = fields.terminated();
+    transcript.secrets().add_name(user);
+    transcript.begin_request({}, "log in user=" + readable(user));
     commands_.emplace_back();
   }
 
   void read_command(FieldReader& fields, Transcript& transcript) {
     Command command{fields.little_endian(1)};
     switch (*command.code) {
-      case kQuit: return transcript.begin_request({}, "log out", false);
+      case kQuit: transcript.begin_request({}, "log out", Transcript::Reply::None); return;
       case kSendLongData:
       case kCloseStatement: return;
       case kQuery:
@@ -129,7 +135,7 @@ class Mysql final : public Protocol {
           fields.bytes(1);
           parameters_of(attributes, fields);
         }
-        transcript.begin_request(kind_of_statement(fields.rest()), readable(fields.rest()));
+        transcript.begin_statement(kind_of_statement(fields.rest()), readable(fields.rest()));
         break;
       case kPrepare:
         command.statement->sql = fields.rest();
@@ -150,8 +156,8 @@ class Mysql final : public Protocol {
     if ((capabilities_ & kHasQueryAttributes) != 0 && !fields.rest().empty())
       statement.parameter_types.resize(encoded_number(fields) & UINT16_MAX);
     const std::string parameters = parameters_of(statement, fields);
-    transcript.begin_request(kind_of_statement(statement.sql),
-                             readable(statement.sql) + (parameters.empty() ? "" : " with ") + parameters);
+    transcript.begin_statement(kind_of_statement(statement.sql),
+                               readable(statement.sql) + (parameters.empty() ? "" : " with ") + parameters);
     return known->second;
   }
 
@@ -176,7 +182,9 @@ class Mysql final : public Protocol {
     if (mark == kErrorPacket) {
       fields.bytes(1);
       const std::uint64_t code = fields.little_endian(2);
-      if (fields.rest().starts_with('#')) fields.bytes(6);
+      const std::string_view state = fields.rest().starts_with('#') ? fields.bytes(6).substr(1) : "";
+      transcript.set_result(std::ranges::count(kMysqlRefusals, code) > 0 ? CallResult::Refused
+                                                                         : result_of_sql_state(state));
       transcript.add_to_reply(fmt::format("ERROR {}: {}", code, readable(fields.rest())), " ");
       end_reply(transcript);
     } else if (stage_ == Stage::Definitions) {
@@ -256,6 +264,8 @@ class Mysql final : public Protocol {
 
   /// An OK or an EOF.
   void read_end(FieldReader& fields, Transcript& transcript) {
+    constexpr std::uint64_t kIsInTransaction = 1;
+    constexpr std::uint64_t kCommitsByItself = 2;
     constexpr std::uint64_t kHasMoreResults = 8;
     const bool is_eof = fields.little_endian(1) == kEofPacket && (capabilities_ & kOmitsEof) == 0;
     const std::uint64_t affected = is_eof ? fields.little_endian(2) : encoded_number(fields);
@@ -265,7 +275,9 @@ class Mysql final : public Protocol {
     if (id > 0) text += fmt::format(", ID {}", id);
     transcript.add_to_reply(text, " ");
     stage_ = Stage::Start;
-    if ((fields.little_endian(2) & kHasMoreResults) == 0) end_reply(transcript);
+    const std::uint64_t status = fields.little_endian(2);
+    transcript.set_transaction_state((status & kIsInTransaction) != 0, (status & kCommitsByItself) != 0);
+    if ((status & kHasMoreResults) == 0) end_reply(transcript);
   }
 
   void end_reply(Transcript& transcript) {
@@ -293,12 +305,14 @@ class Mysql final : public Protocol {
 
 }  // namespace
 
-std::unique_ptr<Protocol> recognise_mysql(Side side, std::string_view bytes) {
-  // The server greets with packet 0 and version 10.
-  if (side != Side::Server || bytes.size() <= kPacketHeadSize || bytes[3] != 0 || bytes[4] != 10 ||
-      FieldReader(bytes).little_endian(3) + kPacketHeadSize != bytes.size())
-    return nullptr;
-  return std::make_unique<Mysql>();
+/// The server greets with a short packet 0, which has version 10 and then its own version.
+Match match_mysql(Side side, std::string_view bytes) {
+  const std::string_view start("\0\0\0\x0a", 4);
+  const Match match = side == Side::Server ? match_start(bytes.substr(1), start) : Match::No;
+  constexpr unsigned char kGreetingSizeMin = 32;
+  return static_cast<unsigned char>(bytes.front()) < kGreetingSizeMin ? Match::No : match;
 }
+
+std::unique_ptr<Protocol> make_mysql() { return std::make_unique<Mysql>(); }
 
 }  // namespace pawl::sim::external

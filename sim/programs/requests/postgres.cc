@@ -44,12 +44,14 @@ std::vector<std::string> postgres_values(FieldReader& fields) {
   return values;
 }
 
-std::string postgres_error(FieldReader& fields) {
+void add_postgres_error(FieldReader& fields, Transcript& transcript) {
   std::map<char, std::string_view> parts;
   for (std::string_view part = fields.terminated(); !part.empty(); part = fields.terminated())
     parts[part.front()] = part.substr(1);
-  return readable(fmt::format("{} {}: {}{}{}", parts['S'], parts['C'], parts['M'],
-                              parts['D'].empty() ? "" : ". ", parts['D']));
+  transcript.set_result(result_of_sql_state(parts['C']));
+  transcript.add_to_reply(readable(fmt::format("{} {}: {}{}{}", parts['S'], parts['C'], parts['M'],
+                                               parts['D'].empty() ? "" : ". ", parts['D'])),
+                          " ");
 }
 
 class Postgres final : public Protocol {
@@ -83,8 +85,10 @@ class Postgres final : public Protocol {
     has_started_ = true;
     std::string text = "log in";
     for (std::string_view name = fields.terminated(); !name.empty(); name = fields.terminated())
-      if (const std::string_view value = fields.terminated(); name == "user" || name == "database")
+      if (const std::string_view value = fields.terminated(); name == "user" || name == "database") {
         text += fmt::format(" {}={}", name, readable(value));
+        transcript.secrets().add_name(value);
+      }
     transcript.begin_request({}, text);
   }
 
@@ -92,7 +96,7 @@ class Postgres final : public Protocol {
     switch (type) {
       case 'Q': {
         const std::string_view sql = fields.terminated();
-        return transcript.begin_request(kind_of_statement(sql), sql.empty() ? ";" : readable(sql));
+        return transcript.begin_statement(kind_of_statement(sql), sql.empty() ? ";" : readable(sql));
       }
       case 'P': {
         last_parsed_ = fields.terminated();
@@ -101,9 +105,12 @@ class Postgres final : public Protocol {
       }
       case 'B': return read_bind(fields, transcript);
       case 'S': return read_sync(transcript);
-      case 'F': return transcript.begin_request({}, "call a function");
+      case 'F': transcript.begin_request({}, "call a function"); return;
+      case 'p':
+        if (std::exchange(awaits_password_, false)) transcript.secrets().add_value(fields.terminated());
+        return;
       case 'd': return transcript.add_to_request(' ' + readable(fields.rest()));
-      case 'X': return transcript.begin_request({}, "log out", false);
+      case 'X': transcript.begin_request({}, "log out", Transcript::Reply::None); return;
       default: return;
     }
   }
@@ -122,7 +129,8 @@ class Postgres final : public Protocol {
     // Some drivers send BEGIN with the first statement, and await one reply for both.
     const bool is_boundary = kind.role == RequestKind::Role::Boundary;
     if (is_in_batch_) return transcript.add_to_request("; " + text);
-    transcript.begin_request(std::move(kind), text, !is_boundary);
+    transcript.begin_statement(std::move(kind), text,
+                               is_boundary ? Transcript::Reply::None : Transcript::Reply::InOrder);
     is_in_batch_ = !is_boundary;
     follows_boundary_ = is_boundary;
   }
@@ -134,13 +142,15 @@ class Postgres final : public Protocol {
     transcript.begin_request({}, follows_boundary ? "sync" : "prepare " + readable(statements_[parsed]));
   }
 
-  static void read_reply(char type, FieldReader& fields, Transcript& transcript) {
+  void read_reply(char type, FieldReader& fields, Transcript& transcript) {
+    constexpr std::uint64_t kAsksForClearText = 3;
     switch (type) {
+      case 'R': awaits_password_ = fields.big_endian(4) == kAsksForClearText; return;
       case 'D':
         if (transcript.is_reply_full()) return;
         return transcript.add_to_reply(fmt::format("({})", fmt::join(postgres_values(fields), ", ")), " ");
       case 'C': return transcript.add_to_reply(readable(fields.terminated()), " ");
-      case 'E': return transcript.add_to_reply(postgres_error(fields), " ");
+      case 'E': return add_postgres_error(fields, transcript);
       case 'd': return transcript.add_to_reply(readable(fields.rest()), " ");
       case 'A': {
         fields.bytes(4);
@@ -150,6 +160,7 @@ class Postgres final : public Protocol {
       case 'Z':
         if (const auto awaited = transcript.awaited(); awaited && awaited->reply.empty())
           transcript.add_to_reply("ready");
+        transcript.set_transaction_state(fields.bytes(1) != "I");
         return transcript.end_reply();
       default: return;
     }
@@ -157,6 +168,7 @@ class Postgres final : public Protocol {
 
   bool awaits_encryption_ = false;
   bool is_encrypted_ = false;
+  bool awaits_password_ = false;
   bool has_started_ = false;
   /// By name.
   std::map<std::string, std::string> statements_;
@@ -168,15 +180,19 @@ class Postgres final : public Protocol {
 
 }  // namespace
 
-std::unique_ptr<Protocol> recognise_postgres(Side side, std::string_view bytes) {
-  if (side != Side::Client || bytes.size() < 8) return nullptr;
+Match match_postgres(Side side, std::string_view bytes) {
+  // The first message is short, so its length begins with two zeros.
+  if (side != Side::Client || match_start(bytes, std::string_view("\0\0", 2)) == Match::No) return Match::No;
+  if (bytes.size() < 8) return Match::NeedsMore;
   FieldReader fields(bytes);
   const std::uint64_t length = fields.big_endian(4);
   const std::uint64_t code = fields.big_endian(4);
-  const bool is_startup =
-      code >> 16U == kPostgresMajorVersion && bytes.contains(std::string_view("user\0", 5));
-  if (length != bytes.size() || (!is_startup && !asks_for_encryption(code))) return nullptr;
-  return std::make_unique<Postgres>();
+  if (asks_for_encryption(code)) return length == 8 ? Match::Yes : Match::No;
+  if (code >> 16U != kPostgresMajorVersion) return Match::No;
+  if (bytes.size() < length) return Match::NeedsMore;
+  return bytes.substr(0, length).contains(std::string_view("user\0", 5)) ? Match::Yes : Match::No;
 }
+
+std::unique_ptr<Protocol> make_postgres() { return std::make_unique<Postgres>(); }
 
 }  // namespace pawl::sim::external

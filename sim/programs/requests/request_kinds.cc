@@ -123,11 +123,20 @@ RequestKind kind_of_http(std::string_view method, std::string_view target) {
   for (std::size_t size = 0; !target.empty(); target.remove_prefix(size)) {
     size = std::min(target.find('/', 1), target.size());
     const std::string_view part = target.substr(0, size);
-    const bool is_version = size == 3 && part.starts_with("/v");
+    const bool is_version = size == 3 && part.starts_with("/v") && has_digit(part);
     kind.name += has_digit(part) && !is_version ? "/#" : readable(part);
     if (kind.family.empty() && !is_version && part != "/api") kind.family = kind.name;
   }
+  // The first part may be a user's name or a short link.
+  if (!kind.family.empty())
+    kind.pattern =
+        kind.family.substr(0, kind.family.rfind('/')) + "/*" + kind.name.substr(kind.family.size());
   return kind;
+}
+
+RequestKind kind_of_grpc(std::string_view path) {
+  const std::string name = "POST " + readable(path.substr(0, kKindSizeMax));
+  return {Role::Write, name, name};
 }
 
 RequestKind kind_of_command(std::span<const std::string> words) {
@@ -150,12 +159,16 @@ RequestKind kind_of_command(std::span<const std::string> words) {
   const bool is_script = words.size() > 1 && (name.starts_with("EVAL") || name.starts_with("FCALL"));
   if (is_script) name += ' ' + excerpt(words[1], kWordSizeMax);
   const std::size_t key_at = is_script ? 3 : 1;
+  const bool may_block =
+      is_among(name, " BLMOVE BLMPOP BLPOP BRPOP BRPOPLPUSH BZMPOP BZPOPMAX BZPOPMIN XREAD XREADGROUP ");
   if (words.size() <= key_at) return {role, name, name};
   const std::string_view prefix = std::string_view(words[key_at]).substr(0, words[key_at].find(':'));
   return {role,
           fmt::format("{} {}{}", name, has_digit(prefix) ? "#" : excerpt(prefix, kWordSizeMax),
                       prefix.size() < words[key_at].size() ? ":*" : ""),
-          name};
+          name,
+          {},
+          may_block};
 }
 
 RequestKind kind_of_turn(std::string_view bytes, std::size_t number) {
@@ -169,6 +182,33 @@ RequestKind kind_of_turn(std::string_view bytes, std::size_t number) {
   if (is_text(start) && !word.empty() && std::ranges::all_of(word, is_letter))
     return {Role::Write, std::string(word), "words"};
   return {Role::Write, number <= kNumberedTurns ? fmt::format("turn {}", number) : "a later turn", "turns"};
+}
+
+CallResult result_of_sql_state(std::string_view state) {
+  // The classes are bad data, a broken constraint, a conflict, and an error that a procedure raises. The
+  // single states are a lock that is taken, and things that exist already.
+  const bool is_refusal =
+      is_among(std::string(state.substr(0, 2)), " 21 22 23 40 44 45 P0 ") ||
+      is_among(std::string(state), " 55P03 42P04 42P06 42P07 42701 42710 42723 42S01 42S21 ");
+  return is_refusal ? CallResult::Refused : CallResult::Failed;
+}
+
+std::string KindNames::find(const std::string& route, const RequestKind& kind) const {
+  constexpr std::size_t kVariantsMax = 12;
+  const auto has_room = [](const auto& groups, const Key& key, const std::string& member) {
+    const auto group = groups.find(key);
+    return group == groups.end() || group->second.size() < kVariantsMax || group->second.contains(member);
+  };
+  if (!kind.pattern.empty() && !has_room(families_, {route, kind.pattern}, kind.family)) return kind.pattern;
+  return has_room(names_, {route, kind.family}, kind.name) ? kind.name : kind.family + " (others)";
+}
+
+std::string KindNames::add(const std::string& route, const RequestKind& kind) {
+  std::string name = find(route, kind);
+  if (name != kind.name) return name;
+  if (!kind.pattern.empty()) families_[{route, kind.pattern}].insert(kind.family);
+  names_[{route, kind.family}].insert(name);
+  return name;
 }
 
 }  // namespace pawl::sim::external

@@ -12,8 +12,7 @@ namespace {
 class Turns final : public Protocol {
  public:
   std::size_t read(Side side, std::string_view bytes, Transcript& transcript) override {
-    // A record of TLS's handshake.
-    if (!has_read_) is_encrypted_ = bytes.starts_with("\x16\x03");
+    if (!has_read_) is_encrypted_ = match_tls(side, bytes) == Match::Yes;
     has_read_ = true;
     const std::string text = is_encrypted_ ? fmt::format("{} bytes of TLS ", bytes.size()) : readable(bytes);
     if (side == Side::Server) {
@@ -22,7 +21,7 @@ class Turns final : public Protocol {
       transcript.add_to_request(text);
     } else {
       transcript.forget_unanswered();
-      transcript.begin_request(kind_of_turn(bytes, ++count_), text);
+      transcript.begin_request(kind_of_turn(bytes, ++count_), text)->result = CallResult::Untold;
     }
     last_side_ = side;
     return bytes.size();
@@ -36,6 +35,9 @@ class Turns final : public Protocol {
 };
 
 }  // namespace
+
+/// TLS begins with a record of its handshake.
+Match match_tls(Side, std::string_view bytes) { return match_start(bytes, "\x16\x03"); }
 
 std::unique_ptr<Protocol> make_turns() { return std::make_unique<Turns>(); }
 

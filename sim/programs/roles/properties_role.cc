@@ -32,8 +32,9 @@ class PropertiesRole final : public Role {
             schedule.begin_evaluation(run_.now(), run_.faults.is_middle_of_outage())) {
       if (host_.keep_running(state_.command, nullptr, nullptr)) sent_calls_ = 0;
       const std::vector<ToldCall>& calls = run_.traffic.told_calls;
-      write_input(
-          evaluation_request(*property, std::span(calls).subspan(std::exchange(sent_calls_, calls.size()))));
+      write_input(evaluation_request(
+          *property, std::span(calls).subspan(std::exchange(sent_calls_, calls.size())),
+          run_.traffic.has_hidden_calls && run_.traffic.history.calls().empty() && !run_.cluster.workload));
     }
     host_.wake_at(schedule.next_time());
   }
@@ -54,6 +55,15 @@ class PropertiesRole final : public Role {
 
   void end_evaluation(const Evaluation& evaluation) {
     using enum PropertySchedule::Verdict::Kind;
+    if (evaluation.result == Evaluation::Result::Hidden) {
+      const std::string& name = schedule_.value().current()->name;
+      run_.record.add({Observation::Type::Unobserved,
+                       {Obligation::Kind::Property, name},
+                       fmt::format("{:?} cannot be judged, because it needs {}", name, evaluation.evidence)});
+      // The schedule must neither break the property nor wait for it.
+      schedule_.value().end_evaluation({Evaluation::Result::Holds}, run_.now(), kSimNever);
+      return;
+    }
     run_.traffic.property_answers[schedule_.value().current()->name] += evaluation.is_answer() ? 1 : 0;
     const auto verdict = schedule_.value().end_evaluation(evaluation, run_.now(), run_.phases.calm_since());
     if (!verdict) return;

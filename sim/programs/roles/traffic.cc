@@ -37,10 +37,11 @@ std::string text_of_segment(const Segment& segment) {
   const Segment::Label& label = segment.label;
   const std::string_view effect = effect_of(segment);
   const std::string ports = fmt::format("{}>{}", segment.sender.local.port, segment.sender.remote.port);
-  if (segment.bytes.empty()) return fmt::format("{} [{}]", effect, ports);
+  if (segment.bytes.empty() && label.text.empty()) return fmt::format("{} [{}]", effect, ports);
   std::string text = segment.kind == Segment::Kind::Datagram ? readable(segment.bytes) : label.text;
   if (text.empty()) text = fmt::format("{} bytes{}", segment.bytes.size(), label.is_new ? "" : " again");
   text += fmt::format(" [{}{}{}", ports, effect.empty() ? "" : ", ", effect);
+  if (!label.transaction.empty()) text += ", " + label.transaction;
   if (!label.request.empty())
     text += fmt::format(", {} {}", segment.sender.is_initiator ? "rest of" : "reply to", label.request);
   return text + ']';
@@ -66,6 +67,14 @@ std::vector<Vocabulary::Word> segment_kinds() {
           {"reply", Tint::Green},
           {"reset", Tint::Orange},
           {"datagram", Tint::Sky}};
+}
+
+std::uint64_t size_on_a_link(const Traffic& traffic) {
+  constexpr std::uint64_t kHeaderBytes = 40;
+  return kHeaderBytes + std::visit(Overloaded{[](const Segment& it) { return it.bytes.size(); },
+                                              [](const Message& it) { return it.body.size(); },
+                                              [](const ClientLine& it) { return it.text.size(); }},
+                                   traffic);
 }
 
 bool is_bare_acknowledgement(const Traffic& traffic) {

@@ -49,6 +49,7 @@ void RunPhases::advance() {
 void RunPhases::begin_recovery() {
   for (HostState& host : std::span(run_.hosts).first(run_.cluster.server_count)) host.is_done = false;
   run_.service.end_faults(run_.faults.first_interruption(), run_.now());
+  run_.requests.end_faults(run_.faults.first_interruption(), run_.now());
   enter(Phase::Recovering);
 }
 
@@ -69,6 +70,7 @@ void RunPhases::enter(Phase phase) {
         run_.cluster.hosts[i].has_test_commands && machine != nullptr && !machine->network().is_listening(0))
       run_.members.set_only_client(i);
   if (phase == Phase::Serving) run_.service.begin_serving(run_.now());
+  if (phase == Phase::Serving) run_.requests.begin_serving(run_.now());
   if (phase == Phase::Recovered) recovered_at_ = run_.now();
   if (phase != Phase::Driving) return;
   run_.faults.begin_at(run_.now() + warmup_);
@@ -140,7 +142,11 @@ void RunPhases::await_service() {
   if (!is_driven() || is_service_excused_ || !run_.record.findings().is_enabled(oracle::kRecovery))
     return enter(Phase::Recovered);
   const std::optional<ServiceWatch::Failure> failure = run_.service.failure(run_.now());
-  if (!failure && !run_.service.has_seen_enough(run_.now())) return;
+  const std::optional<RequestWatch::Failure> request =
+      failure ? std::nullopt : run_.requests.failure(run_.now());
+  if (!failure && !request &&
+      !(run_.service.has_seen_enough(run_.now()) && run_.requests.has_seen_enough(run_.now())))
+    return;
   // A fault at a site may come before the first answer of the run, and the time of the faults may end soon
   // after.
   if (!run_.service.has_replied() && run_.faults.sites_end() > SimTime{} &&
@@ -164,7 +170,13 @@ void RunPhases::await_service() {
                                      : Obligation{Obligation::Kind::Service},
                      std::move(violation));
   }
-  enter(!failure && run_.stops.begin() ? Phase::StoppingMembers : Phase::Recovered);
+  if (request) {
+    Violation violation = violation_of_host(run_.cluster.hosts[request->called], run_.hosts[request->called],
+                                            oracle::kRecovery, request->about);
+    violation.detail = request->detail;
+    run_.record.fail({Obligation::Kind::Service}, std::move(violation));
+  }
+  enter(!failure && !request && run_.stops.begin() ? Phase::StoppingMembers : Phase::Recovered);
 }
 
 void RunPhases::await_ends_of_drivers() {

@@ -17,6 +17,7 @@
 #include "sim/programs/run/phases.h"
 #include "sim/programs/run/test_composer.h"
 #include "sim/programs/service/driver_history.h"
+#include "sim/programs/service/request_watch.h"
 
 namespace pawl::sim::external {
 
@@ -47,9 +48,12 @@ struct HostState : HostRecord {
 /// What has travelled between the drivers and the servers.
 struct RunTraffic {
   DriverHistory history;
-  Conversations conversations;
+  Secrets secrets;
+  Conversations conversations{secrets};
   /// The calls that have ended. They are kept only if the scenario states properties.
   std::vector<ToldCall> told_calls;
+  /// TLS has hidden calls that would be among them.
+  bool has_hidden_calls = false;
   /// By the name of a stated property, how often it has answered.
   std::map<std::string, std::uint64_t> property_answers;
   std::uint64_t bytes_to_drivers = 0;
@@ -73,6 +77,7 @@ struct RunParts {
   std::vector<HostState> hosts = std::vector<HostState>(cluster.hosts.size());
   Members members{cluster, actions};
   ServiceWatch service{times, cluster.workload.has_value()};
+  RequestWatch requests{times.recovery};
   LeaderWatch leaders{};
   FaultScheduler faults{{cluster, style, record, members, service, leaders, choices}, actions};
   RunHolds holds{};

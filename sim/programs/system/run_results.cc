@@ -103,6 +103,7 @@ void add_campaign_counts(const RunParts& run, const RunSettings& settings, std::
                                           host.first_own_exit)});
   }
   if (!run.faults.was_setup_interrupted()) run.service.add_counts(counts);
+  if (!run.faults.was_setup_interrupted()) run.requests.add_counts(counts);
   // In the other runs a lack of faults, or of service, is intended.
   if (run.faults.has_given() || run.style.kind != RunStyle::Kind::Storm) return;
   if (!run.cluster.has_faults) return counts.push_back({Counted::RunsWithoutFaults, "", 1});

@@ -16,6 +16,7 @@
 #include "sim/programs/maelstrom/services.h"
 #include "sim/programs/roles/role.h"
 #include "sim/programs/roles/workload_run.h"
+#include "sim/programs/system/masking.h"
 #include "sim/programs/system/program_plan.h"
 #include "sim/programs/system/run_results.h"
 #include "sim/run/plain_system.h"
@@ -168,6 +169,10 @@ struct ProgramSystem : PlainSystem<ProgramSystem> {
   static bool is_reliable(const Traffic& traffic) {
     const auto* const message = std::get_if<external::Message>(&traffic);
     return message != nullptr && (is_service(message->source) || is_service(message->destination));
+  }
+  /// A service is part of the simulator, so its messages cross no link.
+  static std::uint64_t bytes_of(const Traffic& traffic) {
+    return is_reliable(traffic) ? 0 : size_on_a_link(traffic);
   }
   static std::string_view type_of(const Traffic& traffic) {
     const auto* const message = std::get_if<external::Message>(&traffic);
@@ -398,13 +403,24 @@ struct RunnerState {
 /// Makes one run, and leaves its parts in `plan`.
 RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan& plan) {
   const CpuPin pin;
-  World<ProgramSystem> world([&](Stream& choices) { return plan = draw_plan(source, choices); },
-                             source.settings, stacks);
+  RunSettings settings = source.settings;
+  if (settings.trace)
+    settings.trace = [&](const std::string& line) {
+      source.settings.trace(plan.run ? plan.run->traffic.secrets.mask(line) : line);
+    };
+  World<ProgramSystem> world(
+      [&](Stream& choices) {
+        plan = draw_plan(source, choices);
+        add_known_secrets(plan.run->cluster, plan.run->traffic.secrets);
+        return plan;
+      },
+      settings, stacks);
   RunResult result = world.run();
   // The hosts must still have their power for this.
   const bool is_trial = source.member_stops == RunStyle::MemberStops::Trial;
   complete_result(plan, source.settings, !is_trial && source.settings.choices == source.scenario.choices(),
                   result);
+  mask_secrets(plan.run->traffic.secrets, result, settings.story);
   return result;
 }
 

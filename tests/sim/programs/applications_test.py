@@ -21,6 +21,8 @@ MISTAKES = {
     "wallet": {"webhook-counted-twice": "a webhook counts once", "transfer-in-two-steps": "transfers keep the total",
                "check-then-act": "no account is overdrawn", "stale-cache": "the cache shows each new address",
                "lock-without-fencing": "statements have different numbers"},
+    "payments": {"retry-without-key": "every confirmed payment is booked once"},
+    "parcels": {"ships-again": "no order is shipped twice"},
 }
 FLAGS = "--jobs 1 --no-evidence --oracles-off deterministic --step-timeout 60"
 

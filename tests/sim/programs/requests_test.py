@@ -94,6 +94,59 @@ STATEMENTS = ("create table t (id int primary key, name text)", "begin", "insert
 MISTAKES = {"marks-last": "kill-process", "retries-resets": "lose-reply", "retries-timeouts": "delay-reply"}
 
 
+# After a restart it gives the answer `later`, if there is one.
+CHANGING_SERVER = """
+import os, socket
+has_restarted = os.path.exists('started')
+open('started', 'w')
+listener, waiting = socket.create_server(('', 80)), []
+while True:
+    link = listener.accept()[0]
+    try:
+        usual = '+OK\\r\\n' if link.recv(9999).startswith(b'*') else 'HTTP/1.0 200 OK\\r\\n\\r\\n'
+        if has_restarted and later == 'wait': link.send(usual[0].encode()); waiting.append(link); continue
+        link.sendall(((has_restarted and later) or usual).encode())
+    except OSError: pass
+    link.close()
+"""
+REQUESTS = {"http": b"GET /stock HTTP/1.0\r\n\r\n", "redis": b"*3\r\n$3\r\nSET\r\n$5\r\nstock\r\n$1\r\n5\r\n",
+            "blocking": b"*3\r\n$5\r\nBLPOP\r\n$4\r\njobs\r\n$1\r\n0\r\n", "tls": b"\x16\x03\x01"}
+CALLER = """
+import socket, time
+print('calling')
+while True:
+    try:
+        with socket.create_connection(("HOST", 80), 2) as link:
+            link.send(request)
+            while link.recv(99999): pass
+    except OSError: pass
+    time.sleep(0.5)
+"""
+HTTP2_SERVER = "require('http2').createServer((request, reply) => reply.writeHead(200, {a: 'b'}).end(request.url)).listen(80)"
+HTTP2_CLIENT = """
+const session = require('http2').connect('http://db');
+const get = path => new Promise(done => {
+  const began = Date.now();
+  session.request({':path': path}).on('data', body => console.log(`got ${body} after ${Math.round((Date.now() - began) / 1000)} s`))
+    .on('end', done);
+});
+const slow = get('/slow');
+setTimeout(() => Promise.all([slow, get('/fast')]).then(() => get('/last')).then(() => process.exit()), 100);
+"""
+# Each value is printed before or after its use.
+LOGINS = """d=decoy; echo early-$d $DB_PASSWORD
+curl -s -H "Authorization: Bearer early-$d" -H "X-Api-Key: header-$d" -b "session=cookie-$d" "web/?access_token=query-$d"
+curl -s -u "ann:basic-$d" -d "{\\"password\\": \\"body-$d\\"}" web/login
+redis-cli -h db hello 3 auth default hello-$d >/dev/null; redis-cli -h db config set masterauth config-$d
+echo header-$d cookie-$d basic-$d hello-$d config-$d; exit 1
+"""
+
+
+def caller(block, protocol, more, host="db"):
+    command = python(f"request = {REQUESTS[protocol]!r}" + CALLER.replace("HOST", host))
+    return f"{block} {{ command: {json.dumps(command)} {more} }}"
+
+
 class Requests(ServerTest):
     def talk(self, server, command, *lines):
         """Checks that the trace has these lines, and returns it and the kinds of the driver's requests."""
@@ -208,6 +261,67 @@ class Quick(Requests):
             with self.subTest(fault):
                 self.ledger("marks-last", f"fault {{ {fault} }}")
                 self.sim("run s.textproto", (), 65, says)
+
+
+class Judging(Requests):
+    """The simulator judges a service by its requests, with no property."""
+
+    def test_what_succeeded_succeeds_again(self):
+        kill = 'fault { kind: KILL_PROCESS hosts: "db" aim: NOW every_ms { min: 200 max: 500 } lasts_ms { min: 50 max: 100 } }'
+        for protocol, answer, code, says in (
+                ("http", "HTTP/1.0 500 Oops\r\n\r\n", 1, r"`GET /stock` from c1 to db succeeded before.* got `500 Oops`"),
+                ("http", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\ncut", 1, "got no whole reply"),
+                ("http", "wait", 1, "got no whole reply in"),
+                ("http", "HTTP/1.0 404 No\r\n\r\n", 0, r"checked \d+ calls \(\d+ GET /stock\)"),
+                ("http", "HTTP/1.0 202 Later\r\n\r\n", 0, ""),
+                ("redis", "-READONLY no\r\n", 1, r"`SET stock` from c1 to db .*READONLY"),
+                ("redis", "-WRONGTYPE no\r\n", 0, ""),
+                ("blocking", "wait", 0, "")):
+            with self.subTest(protocol=protocol, answer=answer):
+                self.scenario(serving(f"later = {answer!r}" + CHANGING_SERVER), caller("driver", protocol, "endless: true"),
+                              kill, "holds { runs_percent: 0 }", warmup_ms=1500, faults_ms=800)
+                self.sim(f"run s.textproto --runs 1 {QUICKLY}", code=code, says=says)
+        with self.subTest("between services"):
+            self.scenario(serving("later = '-LOADING\\r\\n'" + CHANGING_SERVER),
+                          caller("server", "redis", 'hosts: "worker" after: "db" ready { log: "calling" }'),
+                          caller("driver", "http", "endless: true", "web"),
+                          serving("later = None" + CHANGING_SERVER).replace('"db"', '"web"'), kill,
+                          warmup_ms=1500, faults_ms=800)
+            self.sim(f"run s.textproto --runs 1 {QUICKLY}", code=1, says="`SET stock` from worker to db succeeded before")
+
+    def test_a_driver_that_never_succeeds_proves_nothing(self):
+        self.scenario(serving("later = 'HTTP/1.0 401 No\\r\\n\\r\\n'; open('started', 'w')" + CHANGING_SERVER),
+                      caller("driver", "http", "endless: true"))
+        self.sim(f"run s.textproto --runs 1 {QUICKLY}", code=2, says="no request of a driver ever succeeded.*401 No")
+
+    def test_a_property_that_needs_what_is_hidden_is_not_judged(self):
+        large = "later = 'HTTP/1.0 200 OK\\r\\n\\r\\n' + 'x' * 70000; open('started', 'w')" + CHANGING_SERVER
+        for protocol, test, code, says in (("http", "! grep -q '.reply.: .x' $PAWL_CALLS", 2, "needs a body that is too long"),
+                                           ("http", "! grep '.status.: 500' $PAWL_CALLS", 0, ""),
+                                           ("tls", "cat $PAWL_CALLS", 2, "TLS has hidden"), ("tls", "true", 0, "")):
+            with self.subTest(protocol=protocol, test=test):
+                self.scenario(serving(large), caller("driver", protocol, "endless: true"),
+                              f'property {{ name: "p" always {{ command: {json.dumps(test)} }} }}', faults_ms=500)
+                self.sim(f"run s.textproto --runs 1 {QUICKLY}", code=code, says=says)
+
+    def test_a_delayed_stream_delays_no_other(self):
+        def node(code):
+            return json.dumps(shlex.join(["exec", "node", "-e", code]))
+        self.scenario(f'server {{ hosts: "db" command: {node(HTTP2_SERVER)} }}', f"driver {{ command: {node(HTTP2_CLIENT)} }}")
+        [site] = re.findall(r"(\w+) +1 +c1: reply from db: GET /slow", self.sim("sites s.textproto"))
+        trace = self.sim(f"replay s.textproto --no-evidence --at-site delay-reply@{site}")
+        self.assertEqual(re.findall(r"got (/\w+) after (\d+) s", trace), [("/fast", "0"), ("/slow", "12"), ("/last", "0")])
+
+    def test_credentials_reach_no_output(self):
+        self.scenario('server { hosts: "db" command: "exec redis-server --protected-mode no" }',
+                      serving("later = None" + CHANGING_SERVER).replace('"db"', '"web"'),
+                      f'driver {{ command: {json.dumps(LOGINS)} env: "DB_PASSWORD=variable-decoy" }}')
+        output = self.sim("run s.textproto --runs 1 --json out.json --junit out.xml", code=1)
+        files = [path for path in self.directory.rglob("*") if path.is_file() and path.name != "s.textproto"]
+        self.assertIn("trace.txt", [path.name for path in files])
+        for name, text in [("output", output), *((path.name, path.read_text(errors="replace")) for path in files)]:
+            self.assertEqual(re.findall(r"\w+-decoy", text), [], name)
+        self.assertIn("(X-Api-Key: ***", next(self.directory.rglob("trace.txt")).read_text())
 
 
 class Slow(Requests):
