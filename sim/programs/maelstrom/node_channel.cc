@@ -26,7 +26,7 @@ void NodeChannel::start(Instant now, bool is_first_of_run) {
 
 void NodeChannel::begin_phase(Phase phase, Instant now) {
   phase_ = phase == Phase::Topology && topology_.empty() ? Phase::Ready : phase;
-  deadline_ = phase_ != Phase::Ready && has_deadlines_ ? now + kSetupTimeout : kNever;
+  deadline_ = phase_ != Phase::Ready && has_deadlines_ ? now + kSetupTimeout + extra_time_ : kNever;
   if (phase_ == Phase::Init) inbox_.push_front(init_message(node_, node_count_));
   if (phase_ == Phase::Topology) inbox_.push_front(topology_message(topology_, node_, node_count_));
 }

@@ -24,8 +24,9 @@ class NodeChannel {
   };
 
   /// `node` counts from 0. `topology` is empty if the workload has none, and must outlive this.
-  NodeChannel(std::uint32_t node, std::uint32_t node_count, std::string_view topology)
-      : node_(node), node_count_(node_count), topology_(topology) {}
+  /// `extra_time` is added to the time that the node has for each message of its setup.
+  NodeChannel(std::uint32_t node, std::uint32_t node_count, std::string_view topology, Duration extra_time)
+      : node_(node), node_count_(node_count), topology_(topology), extra_time_(extra_time) {}
 
   void deliver(Message message) { inbox_.push_back(std::move(message)); }
   /// A new process has started, and gets `init`.
@@ -51,6 +52,7 @@ class NodeChannel {
   std::uint32_t node_;
   std::uint32_t node_count_;
   std::string_view topology_;
+  Duration extra_time_;
   Phase phase_ = Phase::New;
   bool has_deadlines_ = false;
   Instant deadline_ = kNever;

@@ -12,6 +12,9 @@
 namespace pawl::sim::external {
 namespace {
 
+/// This is twice the time for which the supervisor lets a thread wait in one loop.
+constexpr Duration kTimeOfBusyLoop = seconds(20);
+
 /// Returns false, and leaves the message as it is, if its destination is unknown.
 bool route_message(Message& message, MessageRouter& router, RoleStep& step) {
   const auto route = router.route(message);
@@ -93,7 +96,9 @@ class NodeRole final : public Role {
 
   void on_killed() override { channel_.drop_deadline(); }
 
-  NodeChannel channel_{index_, run_.cluster.server_count, run_.cluster.nodes.value().topology};
+  /// The simulator lets simulated time pass in what it takes for busy loops, which is not the node's fault.
+  NodeChannel channel_{index_, run_.cluster.server_count, run_.cluster.nodes.value().topology,
+                       kTimeOfBusyLoop* std::ssize(run_.holds.busy_loops())};
   /// The time of this step on the host's clock.
   Instant now_;
   /// The protocol has no connections, so a reset only loses what is under way: by sender, the messages up to

@@ -10,17 +10,16 @@ import resource
 import shlex
 import subprocess
 import sys
-import unittest
 
 sys.dont_write_bytecode = True
 
 from containers_test import ImageTest  # noqa: E402
-from harness import HERE, NODE, PYTHON, SimTest, main  # noqa: E402
+from harness import HERE, NODE, PYTHON, main  # noqa: E402
 from properties_test import nth, stated  # noqa: E402
 
 PASS, VIOLATION, UNKNOWN = 0, 1, 2
 WITH_DRIVERS = ("server", "container")
-WITHOUT_NODES = (*WITH_DRIVERS, "command")
+ALL_KINDS = (*WITH_DRIVERS, "command", "node")
 ASK = "curl -s -m 1 db/etc/group > /dev/null"
 LOAD = f'driver {{ command: "while :; do {ASK}; sleep 0.5; done" endless: true }}'
 LAST_LINES = {PASS: "PASS: 1 run", VIOLATION: "FAIL: seed 1, .+", UNKNOWN: "UNKNOWN: .+"}
@@ -79,9 +78,9 @@ ROWS = (
         always(shlex.join([*PYTHON, "absent.py"]), "within_ms: 500")),
     Row("an assertion that always fails", VIOLATION, '"P" is broken', always(ASSERTS, "within_ms: 500")),
     Row("a loop whose state repeats", VIOLATION, "repeats one state", start="busybox awk 'BEGIN { while (1); }'",
-        kinds=WITHOUT_NODES, flags="--step-timeout 1"),
+        kinds=ALL_KINDS, flags="--step-timeout 1"),
     Row("an endless computation", UNKNOWN, r"10 times --step-timeout.*was running thread \d+ .*busybox",
-        start=computes("1e18"), kinds=WITHOUT_NODES, flags="--step-timeout 0.2"),
+        start=computes("1e18"), kinds=ALL_KINDS, flags="--step-timeout 0.2"),
     Row("a violation says what to do", VIOLATION,
         r"VIOLATION seed 1: crash at step \d+ .*\n  replay: .*\n  rule: .+\n  fault: At \d\.\d+ s, \w+ got pause\n"
         r"  next: shrink it with `\S+ minimize ", pause(200), "(sleep 1.5; kill -SEGV $$) & true",
@@ -130,23 +129,33 @@ class Slow(Table):
                         flags=f"--step-timeout {max(0.05, (cpu_seconds() - before) / 3):.2f}")], kinds)
 
     def test_a_long_computation_passes(self):
-        self.check_a_long_computation(WITHOUT_NODES)
-
-    @unittest.expectedFailure
-    def test_a_long_computation_of_a_node_passes(self):
-        """The loop is taken for a busy one, and its ten simulated seconds use up the node's time for `init`."""
-        self.check_a_long_computation(["node"])
+        self.check_a_long_computation(ALL_KINDS)
 
 
-class Members(SimTest):
+# The server of needs_a_peer.py, for an image that has only BusyBox.
+NEEDS_A_PEER = """needed=1; [ $1 != unanimous ] || needed=2
+if [ $1$HOST = brokenn2 ] && [ $PAWL_START != 1 ]; then needed=2; else busybox httpd -p 81 -h /etc; fi
+export needed; exec busybox nc -ll -p 80 -e sh -c 'read -r _
+for peer in n0 n1 n2; do
+  [ $peer = $HOST ] || ! busybox wget -q -O /dev/null $peer:81/group || needed=$((needed - 1))
+done
+[ $needed -gt 0 ] || echo "{\\"type\\": \\"ok\\", \\"value\\": \\"$(busybox cat /proc/sys/kernel/random/uuid)\\"}"'
+"""
+
+
+class Members(ImageTest):
     def campaign(self, kind, mode, more="", flags="--seed 3", **expected):
         command = [*PYTHON, str(HERE / "needs_a_peer.py"), kind, mode]
         client = shlex.join([*PYTHON, str(HERE / "either_kind.py"), "client"])
+        driver = f'driver {{ workload: "unique-ids" client: {json.dumps("exec " + client)} }}'
+        script = json.dumps(f"set -- {mode}; {NEEDS_A_PEER}")
         programs = {
+            "container": f'images: "images.tar" server {{ hosts: ["n0", "n1", "n2"] image: "tiny" command: {script}'
+                         f' ready {{ port: 80 }} }} {driver}',
             "node": f'workload: "lin-kv" nodes: 3 command: {json.dumps(command)}\n'
                     'clients { script: "mixed" count: 3 }',
             "server": f'server {{ hosts: ["n0", "n1", "n2"] command: {json.dumps("exec " + shlex.join(command))} }}\n'
-                      f'driver {{ workload: "unique-ids" client: {json.dumps("exec " + client)} }}'}
+                      + driver}
         (self.directory / "s.textproto").write_text(
             f'title: "t" span {{ warmup_ms: 400 faults_ms: 1000 }} timeout_ms: 2000\n{programs[kind]}\n{more}\n'
             'fault { kind: KILL_PROCESS aim: NOW hosts: "n2" every_ms { min: 600 max: 600 }'
@@ -154,7 +163,8 @@ class Members(SimTest):
         return self.sim(f"run s.textproto --no-evidence --holds 0 {flags}", **expected)
 
     def test_each_member_does_its_share_again(self):
-        for kind in "node", "server":
+        self.image()
+        for kind in "node", "server", "container":
             with self.subTest(kind):
                 self.campaign(kind, "broken", flags="--runs 4 --stop", code=VIOLATION,
                               says=r"(?s)serves-again .*did not serve for 20000 ms without n0.*n0 was stopped after")
