@@ -20,6 +20,15 @@ constexpr Duration kGreetingInterval = milliseconds(200);
 constexpr Duration kGreetingLasts = milliseconds(500);
 constexpr Duration kOperatorStays = seconds(1);
 
+bool tells_of_busy_peer(const node::Input& input) {
+  const auto* message = std::get_if<node::FromPeer>(&input);
+  if (message == nullptr) return std::holds_alternative<node::BytesArriving>(input);
+  return std::ranges::any_of(message->messages, [](const node::PeerMessage& part) {
+    const auto* pulse = std::get_if<node::Pulse>(&part);
+    return pulse != nullptr && pulse->is_busy;
+  });
+}
+
 }  // namespace
 
 Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices) {
@@ -33,8 +42,10 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     take(now.monotonic, std::move(input), taken);
   }
   if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
-  if (bytes_ || is_left_alone_at_last() || ill_timed_orders_ppm_ != 0 || upgrades_ || slow_step_ppm_ != 0)
-    for (const node::Input& input : taken) note(now.monotonic, input);
+  const bool notes_all =
+      bytes_ || is_left_alone_at_last() || ill_timed_orders_ppm_ != 0 || upgrades_ || slow_step_ppm_ != 0;
+  for (const node::Input& input : taken)
+    if (notes_all || tells_of_busy_peer(input)) note(now.monotonic, input);
   if (steps_per_change_ != 0 && first().is_leader()) change_members(now.monotonic, taken, choices);
   if (upgrades_ && first().is_leader() && now.monotonic < operator_until_) upgrade(taken, choices);
   if (ill_timed_orders_ppm_ != 0 && now.monotonic < operator_until_)
