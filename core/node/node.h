@@ -109,6 +109,10 @@ class Node {
   void note_step_time(Instant from, Instant until);
   /// What the host sends to all members every heartbeat interval of a long step, for at most kBusyMax.
   Pulse busy_pulse() const { return {.life = options_.life, .is_busy = true}; }
+  /// When this node or a peer was last too busy to answer. A group keeps its leader meanwhile, without news
+  /// of it.
+  Instant last_busy_at() const { return std::max(liveness_.last_busy_at(), stall_.until); }
+  const LinkWindows& link_windows() const { return windows_; }
   const DiskQuota& disk_quota() const { return disk_quota_; }
   /// With one group, only the leader hears the other clocks.
   ClockReport clock_report(Now now) const;

@@ -191,6 +191,10 @@ bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
   const bool waits = liveness_.is_on_probation(successor, now) && steward.can_keep(id);
   PAWL_SOMETIMES("node.failing-node-is-handed-no-group", waits);
   if (waits) return false;
+  // Each message of a transfer would wait behind large values, and the group would take no request meanwhile.
+  const bool is_busy = now < liveness_.last_busy_at() + options_.raft.election_timeout * kKept;
+  PAWL_SOMETIMES("node.busy-links-delay-a-transfer", is_busy && steward.can_keep(id));
+  if (is_busy && steward.can_keep(id)) return false;
   place.handed_over_in = term;
   PAWL_SOMETIMES("node.hands-a-group-over-to-share-the-lead");
   place.keep_until = now + options_.raft.election_timeout * kKept;

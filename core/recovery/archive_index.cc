@@ -73,7 +73,9 @@ Result<ArchiveSpan> ArchiveIndex::span_of(ArchiveFile base) {
   }
   if (!span.moments.empty()) {
     span.from_us = span.moments.front().time_us();
-    span.until_us = std::max(span.moments.back().time_us(), span.moments.back().complete_us());
+    // The claim to be complete rests on a clock, and the damaged part might have disproved it.
+    span.until_us =
+        std::max(span.moments.back().time_us(), span.damage.empty() ? span.moments.back().complete_us() : 0);
     return span;
   }
   PAWL_SOMETIMES("archive.base-has-no-moment");
@@ -84,7 +86,6 @@ Result<ArchiveSpan> ArchiveIndex::span_of(ArchiveFile base) {
   });
   if (!second) return std::unexpected(read ? reader_.name_of(base) + " is empty" : read.error());
   span.from_us = span.until_us = static_cast<std::uint64_t>(*second) * 1'000'000;
-  span.block_counts.clear();
   return span;
 }
 

@@ -286,12 +286,14 @@ void add_later_spans(ArchiveIndex& index, ArchiveReader& reader, const ArchiveSp
   std::uint64_t& complete_us = result.later.complete_us;
   for (const ArchiveFile base : index.bases()) {
     // An earlier base of the same chain cannot reach further, and the last one of an earlier chain reaches
-    // furthest.
+    // furthest. A base without moments was restored without its segments.
     const bool is_last_of_chain = std::ranges::none_of(
         index.bases(), [&](const ArchiveFile& it) { return it.chain == base.chain && it > base; });
-    if (base <= done.base && (base.chain == done.base.chain || !is_last_of_chain)) continue;
+    const bool has_unread_segments = base == done.base && done.moments.empty();
+    if (base <= done.base && !has_unread_segments && (base.chain == done.base.chain || !is_last_of_chain))
+      continue;
     const Result<ArchiveSpan> span = index.span_of(base);
-    if (span && span->until_us <= complete_us) continue;
+    if (span && !span->moments.empty() && span->until_us <= complete_us) continue;
     Result<> replayed = span ? Result<>() : std::unexpected(span.error());
     if (span) {
       PAWL_SOMETIMES("archive.later-values-lie-beyond-a-hole");
@@ -327,7 +329,7 @@ Result<ArchivedState> replay_archive(ArchiveReader& reader, std::optional<std::u
       index.drop_base(span->base);
       continue;
     }
-    const Result<> replayed = replay.add_segments();
+    const Result<> replayed = span->moments.empty() ? Result<>() : replay.add_segments();
     if (const auto entry = replay.overshot_entry()) {
       PAWL_SOMETIMES("archive.time-lies-within-an-entry");
       target.before = *entry;
@@ -368,7 +370,8 @@ ArchiveCoverage check_archive(ArchiveReader& reader, const std::function<ValueSt
     const bool has_next = next_base.chain == base.chain && next_until_us != 0;
     Result<> replayed = replay.load_base();
     const bool is_base_sound = replayed.has_value();
-    if (is_base_sound) replayed = replay.add_segments(has_next ? next_base.number : UINT64_MAX);
+    if (is_base_sound && !span->moments.empty())
+      replayed = replay.add_segments(has_next ? next_base.number : UINT64_MAX);
     if (!replayed) add_damage(replayed.error());
     if (!is_base_sound) continue;
     std::uint64_t until_us = replayed ? span->until_us : replay.good_until_us();

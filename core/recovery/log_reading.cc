@@ -83,12 +83,13 @@ LogExcerpt collect_log(const node::Group& group, v1::LogPlace after, bool from_e
 std::vector<LogExcerpt> collect_logs(const v1::ReadLogRequest& request, const node::Node& node, Now now) {
   const Duration doubt = node.group(kFirstGroup).raft().options().election_timeout * kStaleLeaderTimeouts;
   const std::int64_t complete_ns = std::max<std::int64_t>((node.clock_report(now).median - doubt).ns, 0);
+  const bool has_recent_news = now.monotonic > node.last_busy_at() + doubt;
   std::vector<LogExcerpt> excerpts;
   std::uint64_t bytes = 0;
   for (const v1::LogPlace& after : request.after()) {
     const node::Group& group = node.group({after.group()});
     v1::GroupLog& log = excerpts.emplace_back(collect_log(group, after, request.from_end(), bytes)).log;
-    if (log.is_current() && !log.is_gone() && !log.has_more())
+    if (has_recent_news && log.is_current() && !log.is_gone() && !log.has_more())
       log.set_complete_us(static_cast<std::uint64_t>(complete_ns / microseconds(1).ns));
   }
   return excerpts;

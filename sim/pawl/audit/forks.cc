@@ -20,7 +20,8 @@ class FirstChoices final : public Choices {
 
 class GroupFork {
  public:
-  GroupFork(const node::Node& node, GroupId id) : node_(node), id_(id), group_(node.group(id)) {}
+  GroupFork(const node::Node& node, GroupId id)
+      : node_(node), id_(id), group_(node.group(id)), windows_(node.link_windows()) {}
 
   const node::Group& group() const { return group_; }
 
@@ -33,13 +34,15 @@ class GroupFork {
                        {.level = node_.highest_level(),
                         .disk_allowance = node_.disk_quota().allowance_of(id_),
                         .group = id_,
-                        .read_mail = &mail});
+                        .read_mail = &mail,
+                        .windows = &windows_});
   }
 
  private:
   const node::Node& node_;
   GroupId id_;
   node::Group group_;
+  node::LinkWindows windows_;
 };
 
 const node::PeerMessage* forwarded_in(const node::Effects& effects) {

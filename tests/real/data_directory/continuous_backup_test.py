@@ -112,7 +112,8 @@ class Quick(ArchiveTest):
                 wait_for(lambda: re.search(r"undo_as_of=\d", node.log_tail()), "the log line")
                 [as_of] = set(re.findall(r"undo_as_of=(\d+)", node.log_tail()))
                 self.assertEqual(self.export(archiver.directory, "--as-of", as_of), {"invoices": 831, "kept": "1"})
-                self.file.write_text(self.pawl(node, "export", "invoices", "--as-of", as_of, "--from", archiver.directory))
+                self.file.write_text(
+                    self.pawl(node, "export", "invoices", "--as-of", as_of, "--from", archiver.directory))
                 self.pawl(node, "import", self.file, "--skip", 0)
                 self.assertEqual(ask(node, "INCR invoices"), 832)
 
@@ -129,7 +130,8 @@ class Quick(ArchiveTest):
         segment = archiver.files("segment")[2]
         data = segment.read_bytes()
         damages = {"missing": None, "empty": b"", "short": data[:-3], "flipped": data[:30] + b"\xff\xff" + data[32:],
-                   "replaced": archiver.files("segment")[1].read_bytes(), "newer": data.replace(b"archive 1", b"archive 9")}
+                   "replaced": archiver.files("segment")[1].read_bytes(),
+                   "newer": data.replace(b"archive 1", b"archive 9")}
         for name, damaged in damages.items():
             with self.subTest(name):
                 segment.unlink(missing_ok=True)
