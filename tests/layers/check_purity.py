@@ -51,7 +51,8 @@ def impurities(archive):
     found = []
     for member, symbol in undefined_symbols(archive):
         for what, pattern in PATTERNS.items():
-            if pattern.search(symbol):
+            # The headers of generated messages bring this initializer along, although nothing uses a stream.
+            if pattern.search(symbol) and not symbol.startswith("std::ios_base::Init::"):
                 found.append(f"{pathlib.Path(archive).name}({member}) uses {what}: {symbol}")
     return found
 
