@@ -27,10 +27,11 @@ fs::path sibling(fs::path core, const char* extension) { return core.replace_ext
 
 /// False if gdb cannot be run.
 bool write_stack(const fs::path& core) {
-  // Nothing is fetched, and no script of the user or of the program runs. Arguments may be credentials.
+  // Nothing is fetched, and no script of the user or of the program runs. A string may be a credential, so
+  // only its first character is shown.
   const auto gdb =
       run_tool({"gdb", "-batch", "-nx", "-iex", "set debuginfod enabled off", "-iex", "set auto-load off",
-                "-iex", "set print frame-arguments none", "-ex", "backtrace 100", "-ex",
+                "-iex", "set print elements 1", "-ex", "backtrace 100", "-ex",
                 "thread apply all backtrace 100", fs::absolute(sibling(core, ".exe")), fs::absolute(core)});
   return gdb && (std::ofstream(sibling(core, ".stack")) << gdb->output).good();
 }

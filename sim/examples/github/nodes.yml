@@ -34,9 +34,15 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: shard-${{ matrix.shard }}
+          # Credentials are masked in these files. Core files and disks would have them in the clear.
           path: |
             shard-*.json
-            pawl-failures/
+            pawl-failures/*.html
+            pawl-failures/*/*.html
+            pawl-failures/*/*.txt
+            pawl-failures/*/*.edn
+            pawl-failures/*/*.log
+            pawl-failures/*/*.stack
   verdict:
     needs: shard
     if: ${{ !cancelled() }}
