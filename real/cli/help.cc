@@ -79,7 +79,6 @@ constexpr std::string_view kExamples[] = {
     "role grant billing read,write invoices/",
     "auth enable",
     "inspect /var/lib/pawl",
-    "backup pawl.backup",
     "backup /var/lib/pawl-backups --follow --keep 7d",
     "verify-backup pawl.backup",
     "resume sequence invoices 5000",

@@ -258,8 +258,8 @@ class Operator:
             self.site.type(f"{before}\nsystemctl stop pawld\nsystemctl start pawld\n{after}", machine, [machine] * 2)
 
     def back_up(self) -> None:
-        self.site.type(blocks("backups.md", "Back up to one file")[0].partition("pawl backup - ")[0], self.site.members[0],
-                       self.site.members)
+        self.site.type(blocks("backups.md", "Back up to one file")[0].partition("pawl backup - ")[0],
+                       self.site.members[0], self.site.members)
         self.client.advance()
 
     def set_data_aside(self) -> None:

@@ -183,7 +183,7 @@ def upgrade_under_bursts(old, new, folder):
         finalizing.result()
         for key, number in acknowledged.items():
             stored = int(probe.ask_once(cluster.nodes[0].resp, "GET", f"large-{key}"))
-            require(stored >= number, f"large-{key} has the value of burst {stored}, although {number} was acknowledged")
+            require(stored >= number, f"large-{key} is from burst {stored}, although {number} was acknowledged")
         cluster.wait_until("health")
         leader = cluster.leader(60)
         term = cluster.metric(leader, "pawl_term")

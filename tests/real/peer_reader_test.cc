@@ -27,7 +27,8 @@ class PeerReading : public ::testing::Test {
     };
     const auto ended = [this](const std::string&, const std::string&) { ++end_count_; };
     reader_ = std::make_shared<PeerReader>(
-        std::move(socket), kCluster, PeerReaderSink{.greeted = greeted, .received = {}, .ended = ended});
+        std::move(socket), kCluster,
+        PeerReaderSink{.greeted = greeted, .received = {}, .is_receiving = {}, .ended = ended});
     reader_->start();
   }
   static std::string greeting_of(std::uint64_t life) {

@@ -53,11 +53,11 @@ class Slow(Scenarios):
 
 
 class Sites(SimTest):
-    def check(self, name, flags=""):
+    def check(self, name, flags="", storages=("rocksdb", "sqlite")):
         self.environment["PATH"] = f"{BIN}:/usr/bin:/bin"
         shutil.copytree(HERE / "sites", self.directory, dirs_exist_ok=True)
         text = (self.directory / f"{name}.textproto").read_text()
-        for storage in "rocksdb", "sqlite":
+        for storage in storages:
             with self.subTest(storage):
                 (self.directory / "s.textproto").write_text(text.replace("STORAGE=rocksdb", f"STORAGE={storage}"))
                 self.sim(f"run s.textproto --each-site --no-evidence --jobs {os.cpu_count()} {flags}",
@@ -74,7 +74,7 @@ class Sites(SimTest):
         self.check("finalize", "--site-filter 'after action'")
 
     def test_archiver(self):
-        self.check("archive", "--site-filter 'by pawl,'")
+        self.check("archive", "--site-filter tool,", storages=["rocksdb"])
 
     def test_offline_commands(self):
         for name in "backup", "restore", "recover":

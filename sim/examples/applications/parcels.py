@@ -32,7 +32,8 @@ def warehouse() -> None:
         def do_POST(self) -> None:
             order = self.rfile.read(int(self.headers["Content-Length"])).decode()
             if len(order) == int(self.headers["Content-Length"]):
-                database.execute("insert or ignore into shipments values (?, ?)", (self.headers["Idempotency-Key"], order))
+                database.execute("insert or ignore into shipments values (?, ?)",
+                                 (self.headers["Idempotency-Key"], order))
                 self.reply(201, "")
 
         def do_GET(self) -> None:
@@ -60,7 +61,8 @@ def worker() -> None:
 
     def ship(message: Any) -> None:
         key = secrets.token_hex(4) if os.environ["MISTAKE"] == "ships-again" else message.body
-        request = urllib.request.Request("http://warehouse:8000/shipments", message.body.encode(), {"Idempotency-Key": key})
+        request = urllib.request.Request("http://warehouse:8000/shipments", message.body.encode(),
+                                         {"Idempotency-Key": key})
         try:
             urllib.request.urlopen(request, timeout=2).close()
         except OSError:

@@ -123,7 +123,7 @@ def missing_input(request: dict[str, Any], answer: dict[str, Any]) -> str | None
         return "the calls that TLS has hidden; let the driver use plain HTTP, or write its calls to $PAWL_HISTORY"
     if not hidden_bodies:
         return None
-    variants = [[{**call, **hidden_bodies.get(index, {})} for index, call in enumerate(calls)]]
+    variants = [[call | hidden_bodies.get(index, {}) for index, call in enumerate(calls)]]
     # A parser fails on the null and on the start alike.
     if answer.get("errors") or "error" in answer:
         variants.append([call for index, call in enumerate(calls) if index not in hidden_bodies])

@@ -78,6 +78,7 @@ METHODS = {
     "Transactions.Commit": [("write read", {"transaction": "filled"})],
     "Transactions.Rollback": [("user", {"transaction": "empty"})],
     "Backups.Read": [("admin|backup", {"id": 1})],
+    "Backups.ReadLog": [("admin|backup", {})],
     "Backups.Record": [("admin|backup", {})],
     "Activity.Get": [("user", {})],
     "Scripts.Run": [("user", {"source": "return 1"}), ("read", {"source": "return redis.call('GET', 'app/k')"}),

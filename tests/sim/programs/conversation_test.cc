@@ -318,7 +318,7 @@ TEST(Secrets, AreMaskedInTheirFieldsAndWhereTheyRecur) {
   for (const char* const setting :
        {"DB_PASSWORD=correct-horse", "API_TOKEN=short", "POSTGRES_USER=shopkeeper",
         "POSTGRES_PASSWORD=shopkeeper", "DATABASE_URL=postgresql://ann:url-password@db/shop",
-        "PASSWORD_FILE=/run/secrets/db", "PWD=/home/somebody"})
+        "PASSWORD_FILE=/run/secrets/db", "PWD=/srv/application"})
     secrets.add_variable(setting);
   for (const auto& [text, masked] : std::vector<std::pair<std::string, std::string>>{
            {"login with correct-horse failed", "login with ***1 failed"},
@@ -331,8 +331,8 @@ TEST(Secrets, AreMaskedInTheirFieldsAndWhereTheyRecur) {
            {R"({"user": "ann", "password": "p w", "clientSecret":"s"})",
             R"({"user": "ann", "password": "***", "clientSecret":"***"})"},
            {"alter user ann with PASSWORD 'x'", "alter user ann with PASSWORD '***'"},
-           {"granted token=12 in /run/secrets/db at /home/somebody",
-            "granted token=12 in /run/secrets/db at /home/somebody"}})
+           {"granted token=12 in /run/secrets/db at /srv/application",
+            "granted token=12 in /run/secrets/db at /srv/application"}})
     EXPECT_EQ(secrets.mask(text), masked);
 }
 

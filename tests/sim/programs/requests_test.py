@@ -122,12 +122,14 @@ while True:
     except OSError: pass
     time.sleep(0.5)
 """
-HTTP2_SERVER = "require('http2').createServer((request, reply) => reply.writeHead(200, {a: 'b'}).end(request.url)).listen(80)"
+HTTP2_SERVER = """require('http2').createServer((request, reply) => reply.writeHead(200, {a: 'b'}).end(request.url))
+  .listen(80)"""
 HTTP2_CLIENT = """
 const session = require('http2').connect('http://db');
 const get = path => new Promise(done => {
   const began = Date.now();
-  session.request({':path': path}).on('data', body => console.log(`got ${body} after ${Math.round((Date.now() - began) / 1000)} s`))
+  session.request({':path': path})
+    .on('data', body => console.log(`got ${body} after ${Math.round((Date.now() - began) / 1000)} s`))
     .on('end', done);
 });
 const slow = get('/slow');
@@ -135,7 +137,8 @@ setTimeout(() => Promise.all([slow, get('/fast')]).then(() => get('/last')).then
 """
 # Each value is printed before or after its use.
 LOGINS = """d=decoy; echo early-$d $DB_PASSWORD
-curl -s -H "Authorization: Bearer early-$d" -H "X-Api-Key: header-$d" -b "session=cookie-$d" "web/?access_token=query-$d"
+curl -s -H "Authorization: Bearer early-$d" -H "X-Api-Key: header-$d" -b "session=cookie-$d" \\
+  "web/?access_token=query-$d"
 curl -s -u "ann:basic-$d" -d "{\\"password\\": \\"body-$d\\"}" web/login
 redis-cli -h db hello 3 auth default hello-$d >/dev/null; redis-cli -h db config set masterauth config-$d
 echo header-$d cookie-$d basic-$d hello-$d config-$d; exit 1
@@ -267,9 +270,11 @@ class Judging(Requests):
     """The simulator judges a service by its requests, with no property."""
 
     def test_what_succeeded_succeeds_again(self):
-        kill = 'fault { kind: KILL_PROCESS hosts: "db" aim: NOW every_ms { min: 200 max: 500 } lasts_ms { min: 50 max: 100 } }'
+        kill = ('fault { kind: KILL_PROCESS hosts: "db" aim: NOW every_ms { min: 200 max: 500 }'
+                ' lasts_ms { min: 50 max: 100 } }')
         for protocol, answer, code, says in (
-                ("http", "HTTP/1.0 500 Oops\r\n\r\n", 1, r"`GET /stock` from c1 to db succeeded before.* got `500 Oops`"),
+                ("http", "HTTP/1.0 500 Oops\r\n\r\n", 1,
+                 r"`GET /stock` from c1 to db succeeded before.* got `500 Oops`"),
                 ("http", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\ncut", 1, "got no whole reply"),
                 ("http", "wait", 1, "got no whole reply in"),
                 ("http", "HTTP/1.0 404 No\r\n\r\n", 0, r"checked \d+ calls \(\d+ GET /stock\)"),
@@ -278,8 +283,9 @@ class Judging(Requests):
                 ("redis", "-WRONGTYPE no\r\n", 0, ""),
                 ("blocking", "wait", 0, "")):
             with self.subTest(protocol=protocol, answer=answer):
-                self.scenario(serving(f"later = {answer!r}" + CHANGING_SERVER), caller("driver", protocol, "endless: true"),
-                              kill, "holds { runs_percent: 0 }", warmup_ms=1500, faults_ms=800)
+                self.scenario(serving(f"later = {answer!r}" + CHANGING_SERVER),
+                              caller("driver", protocol, "endless: true"), kill, "holds { runs_percent: 0 }",
+                              warmup_ms=1500, faults_ms=800)
                 self.sim(f"run s.textproto --runs 1 {QUICKLY}", code=code, says=says)
         with self.subTest("between services"):
             self.scenario(serving("later = '-LOADING\\r\\n'" + CHANGING_SERVER),
@@ -287,7 +293,8 @@ class Judging(Requests):
                           caller("driver", "http", "endless: true", "web"),
                           serving("later = None" + CHANGING_SERVER).replace('"db"', '"web"'), kill,
                           warmup_ms=1500, faults_ms=800)
-            self.sim(f"run s.textproto --runs 1 {QUICKLY}", code=1, says="`SET stock` from worker to db succeeded before")
+            self.sim(f"run s.textproto --runs 1 {QUICKLY}", code=1,
+                     says="`SET stock` from worker to db succeeded before")
 
     def test_a_driver_that_never_succeeds_proves_nothing(self):
         self.scenario(serving("later = 'HTTP/1.0 401 No\\r\\n\\r\\n'; open('started', 'w')" + CHANGING_SERVER),
@@ -296,7 +303,8 @@ class Judging(Requests):
 
     def test_a_property_that_needs_what_is_hidden_is_not_judged(self):
         large = "later = 'HTTP/1.0 200 OK\\r\\n\\r\\n' + 'x' * 70000; open('started', 'w')" + CHANGING_SERVER
-        for protocol, test, code, says in (("http", "! grep -q '.reply.: .x' $PAWL_CALLS", 2, "needs a body that is too long"),
+        for protocol, test, code, says in (("http", "! grep -q '.reply.: .x' $PAWL_CALLS", 2,
+                                            "needs a body that is too long"),
                                            ("http", "! grep '.status.: 500' $PAWL_CALLS", 0, ""),
                                            ("tls", "cat $PAWL_CALLS", 2, "TLS has hidden"), ("tls", "true", 0, "")):
             with self.subTest(protocol=protocol, test=test):
@@ -307,10 +315,12 @@ class Judging(Requests):
     def test_a_delayed_stream_delays_no_other(self):
         def node(code):
             return json.dumps(shlex.join(["exec", "node", "-e", code]))
-        self.scenario(f'server {{ hosts: "db" command: {node(HTTP2_SERVER)} }}', f"driver {{ command: {node(HTTP2_CLIENT)} }}")
+        self.scenario(f'server {{ hosts: "db" command: {node(HTTP2_SERVER)} }}',
+                      f"driver {{ command: {node(HTTP2_CLIENT)} }}")
         [site] = re.findall(r"(\w+) +1 +c1: reply from db: GET /slow", self.sim("sites s.textproto"))
         trace = self.sim(f"replay s.textproto --no-evidence --at-site delay-reply@{site}")
-        self.assertEqual(re.findall(r"got (/\w+) after (\d+) s", trace), [("/fast", "0"), ("/slow", "12"), ("/last", "0")])
+        self.assertEqual(re.findall(r"got (/\w+) after (\d+) s", trace),
+                         [("/fast", "0"), ("/slow", "12"), ("/last", "0")])
 
     def test_credentials_reach_no_output(self):
         self.scenario('server { hosts: "db" command: "exec redis-server --protected-mode no" }',
