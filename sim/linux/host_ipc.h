@@ -72,9 +72,13 @@ struct HostIpc {
   /// Any call may then queue an event of inotify.
   bool has_watches = false;
 
+  /// One command has sent another a signal, and may do so again.
+  bool has_passed_signals = false;
+
   /// Whether a call of one command can end a wait in another.
   bool connects_commands() const {
-    return !socket_names.empty() || !semaphores.empty() || has_named_pipes || has_watches;
+    return !socket_names.empty() || !semaphores.empty() || has_named_pipes || has_watches ||
+           has_passed_signals;
   }
 };
 

@@ -36,7 +36,7 @@ Kernel::Kernel(const ProcessSetup& setup, ProcessDisk& disk)
     : host(setup.host),
       streams(setup),
       tracer(setup, streams.program_ends(), image),
-      threads(tracer.first_process(), setup.number),
+      threads(tracer.first_process(), setup.number, setup.program.is_init),
       machine(setup, clock),
       scheduling(threads, setup.cpu_count),
       descriptors(setup, disk, tracer, threads, streams, timers),
@@ -53,11 +53,12 @@ Kernel::Kernel(const ProcessSetup& setup, ProcessDisk& disk)
       local_sockets({ipc, disk, tracer, threads, waits, descriptors, paths, names}),
       sockets({tracer, threads, clock, waits, descriptors, streams, datagrams, host,
                host != nullptr ? &local_sockets : nullptr}),
-      processes({tracer, threads, clock, family, futexes, timers, loader, streams, setup.host != nullptr}) {
+      processes({tracer, threads, clock, family, futexes, timers, loader, streams, setup.host != nullptr,
+                 setup.program.keeps_background}) {
   if (setup.container() == nullptr) return;
   Group& first = threads.groups().front();
   first.container = setup.container();
-  first.user = first.container->settings.user;
+  first.user = setup.program.user.value_or(first.container->settings.user);
   for (const auto& [resource, limit] : first.container->settings.limits) set_limit(first, resource, limit);
 }
 

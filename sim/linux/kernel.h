@@ -42,7 +42,7 @@ struct Kernel {
   Scheduling scheduling;
   IoWaits waits{threads, clock};
   Futexes futexes{threads, clock};
-  Signals signals{tracer, threads, clock, host != nullptr ? kHostUser : getuid()};
+  Signals signals{tracer, threads, clock, ipc, host != nullptr ? kHostUser : getuid()};
   TrapSignal trap_signal{tracer};
   Family family{threads, waits, signals};
   Timers timers{tracer, threads, clock, signals};

@@ -42,6 +42,12 @@ struct Program {
   std::string directory{};
   /// Unless this is 0, Process::terminate() sends it to the first process alone, as Docker does.
   int stop_signal = 0;
+  /// In a container, this replaces ContainerSettings::user.
+  std::optional<Credentials> user{};
+  /// Its first process has the ID 1, adopts orphans, and gets only the signals that it handles.
+  bool is_init = false;
+  /// Its other processes outlive the first one. ProcessOutput::end then comes again when the last one ends.
+  bool keeps_background = false;
 };
 
 /// Where the running thread may let others run first.

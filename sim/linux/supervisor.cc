@@ -72,7 +72,8 @@ class Supervisor final : public Process {
         kernel_(setup, disk),
         crashes_(setup, threads_, clock_, kernel_.files),
         sites_(setup.sites),
-        stop_signal_(setup.program.stop_signal) {
+        stop_signal_(setup.program.stop_signal),
+        keeps_background_(setup.program.keeps_background) {
     if (sites_ != nullptr && sites_->watches_disk())
       disk_calls_.emplace(setup, threads_, kernel_.descriptors, kernel_.paths);
     if (setup.holds != nullptr)
@@ -128,6 +129,7 @@ class Supervisor final : public Process {
   SiteObserver* sites_;
   /// As in Program.
   int stop_signal_;
+  bool keeps_background_;
   std::optional<DiskCalls> disk_calls_;
   /// The IDs of the threads that have ended a step at a site, and have not made that call yet.
   std::set<int> held_at_sites_;
@@ -156,19 +158,23 @@ ProcessOutput Supervisor::step(std::int64_t monotonic, std::int64_t wall) {
         kernel_.signals.signal_group(group,
                                      kernel_.signals.user_signal(stop_signal_ == 0 ? SIGTERM : stop_signal_,
                                                                  ThreadTable::kOutsideId, SI_USER));
+  kernel_.signals.take_arrived();
   const bool has_ended_before = threads_.size() == 0;
+  const bool was_in_background = !kernel_.processes.end().empty();
   const std::int64_t wake_at = run_threads(monotonic);
   host_.running({});
   threads_.check_invariants();
   PAWL_CHECK(wake_at > monotonic);
-  PAWL_CHECK(kernel_.processes.end().empty() == (threads_.size() > 0));
+  PAWL_CHECK(threads_.size() > 0 ? keeps_background_ || kernel_.processes.end().empty()
+                                 : !kernel_.processes.end().empty());
   ProcessOutput output = kernel_.streams.take_output();
   output.wake_at = wake_at;
   output.exit_code = kernel_.processes.exit_code();
   output.gaps = threads_.take_gaps();
   calls_.move_to(output);
   crashes_.move_to(output);
-  if (!has_ended_before) output.end = kernel_.processes.end();
+  if (!has_ended_before && (!was_in_background || threads_.size() == 0)) output.end = kernel_.processes.end();
+  if (keeps_background_) output.has_left_processes = threads_.size() > 0;
   // Start-up may take long. The newest process is the node, if a wrapper script has started it.
   if (kernel_.streams.has_written_output() && threads_.size() > 0)
     progress_.check(threads_.groups().back().pid, clock_.now(), !output.standard_output.empty());

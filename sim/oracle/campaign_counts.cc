@@ -90,6 +90,8 @@ std::string evidence_summary(const CountSum& counts) {
   for (const Count& aimless : counts.of(Counted::AimlessFaults))
     if (counts.total(Counted::Faults, aimless.name) + counts.total(Counted::Holds, aimless.name) == 0)
       line += "; " + aimless.example;
+  for (const Count& shared : counts.of(Counted::SharedDirectories))
+    line += fmt::format("; {} is shared, so no disk fault or power cut affects it", shared.name);
   for (const Count& restarts : counts.of(Counted::Restarts))
     if (!restarts.example.empty()) return line + "; " + restarts.example;
   return line;

@@ -35,6 +35,8 @@ enum class Counted : std::uint8_t {
   ShownLeaders,
   /// By kind of fault, the runs in which it had nothing to strike. The example says why.
   AimlessFaults,
+  /// By volume or bind mount, the runs in which several hosts shared it.
+  SharedDirectories,
   /// By kind of run.
   Runs,
   /// By site, the faults that struck it.

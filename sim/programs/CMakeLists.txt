@@ -14,7 +14,7 @@ if(TARGET PkgConfig::seccomp)
   set(voidstar ${CMAKE_CURRENT_BINARY_DIR}/libvoidstar.so)
   add_custom_command(OUTPUT ${voidstar} VERBATIM
                      COMMAND ${CMAKE_C_COMPILER} -O1 -s -shared -fPIC -nostdlib -fno-stack-protector
-                             -Wl,-soname,libvoidstar.so,-z,max-page-size=4096 -o ${voidstar} host/voidstar.c
+                             -Wl,-e,start_as_program,-soname,libvoidstar.so,-z,max-page-size=4096 -o ${voidstar} host/voidstar.c
                      DEPENDS host/voidstar.c WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 endif()
 
@@ -44,11 +44,13 @@ pawl_library(pawl_sim_verdict ${verdict} LIBS pawl_sim pawl_sim_requests)
 pawl_cold_library(pawl_sim_verdict)
 
 # What each step of a host passes through.
-add_sources(hosts host antithesis container_root gap_list host host_machine host_record running_command templates thread_choices)
+add_sources(hosts host antithesis container_root gap_list host host_machine host_names host_record
+            running_command templates thread_choices)
 pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_verdict pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor)
 
 add_sources(rest host disk_cache file_copies preparation real_inputs)
-add_sources(rest containers compose_file container_setup image_files image_store test_templates)
+add_sources(rest containers compose_file container_setup image_archives image_files image_store shared_mounts
+            test_templates unprotected_data volume_files)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest properties evaluation property_schedule)
 add_sources(rest plan actions cluster run_style)
@@ -56,10 +58,10 @@ add_sources(rest service driver_history leader_watch member_watch members open_c
 add_sources(rest faults fault_mix fault_scheduler run_holds site_table site_triggers)
 add_sources(rest run member_stops phases test_composer)
 add_sources(rest roles client_role command_role host_faults node_role operated_role properties_role request_sites role server_role
-            test_commands tool_role traffic workload_run)
+            service_hooks test_commands tool_role traffic workload_run)
 add_sources(rest system masking program_plan run_results system)
-add_sources(rest cli cluster_reader command command_line compose_servers consistency_models flags host_directories
-            init_verb node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
+add_sources(rest cli cluster_reader command command_line compose_scenario compose_servers consistency_models flags
+            host_directories init_verb node_directories property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 pawl_library(pawl_sim_programs ${rest}
   LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
        pawl_sim_scenario OpenSSL::Crypto)

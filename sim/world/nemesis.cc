@@ -12,6 +12,9 @@
 namespace pawl::sim {
 namespace {
 
+/// An event with this number ends all faults that stand.
+constexpr std::uint32_t kAllFaults = UINT32_MAX;
+
 bool is_spared(const FaultPlan& plan, HostId host) {
   return plan.guide != nullptr && plan.hosts.empty() && plan.guide->spares(host);
 }
@@ -42,6 +45,8 @@ Nemesis::Nemesis(const Parts& parts)
     actor.plan = &plan;
     actor.choices = &choices;
     if (plan.waits_for_a_step()) parts.hosts.observe_steps(traps_);
+    if (plan.guide != nullptr)
+      plan.guide->set_healer([this] { parts_.queue.plan_in({}, EventKind::FaultEnds, 0, kAllFaults, 0); });
   }
 }
 
@@ -77,6 +82,7 @@ bool Nemesis::waits_for_burst(std::uint32_t index) {
 
 void Nemesis::happens(const Event& event) {
   if (is_over_ || (event.kind == EventKind::FaultBegins && waits_for_burst(event.slot))) return;
+  if (event.slot == kAllFaults) return heal_all();
   Actor& actor = actors_[event.slot];
   if (event.kind == EventKind::FaultBegins && actor.plan->guide != nullptr &&
       actor.plan->guide->delays_faults())
@@ -90,6 +96,7 @@ void Nemesis::happens(const Event& event) {
 
 void Nemesis::strike(std::uint32_t index) {
   Actor& actor = actors_[index];
+  if (actor.plan->guide != nullptr && actor.plan->guide->is_quiet()) return plan_next(index, {});
   if (actor.plan->kind == FaultKind::CrashLoop) {
     if (crash_loop(index)) return;
     return plan_next(index, actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));
@@ -217,6 +224,19 @@ void Nemesis::end_leaving(const Actor& actor) {
   parts_.hosts.kill(actor.host, milliseconds(50));
 }
 
+void Nemesis::heal_all() {
+  for (Actor& actor : actors_) heal(actor);
+  for (std::uint64_t n = 1; n <= parts_.hosts.network_size(); ++n) {
+    parts_.hosts.pardon(HostId{n});
+    revive(HostId{n});
+  }
+}
+
+void Nemesis::revive(HostId host) {
+  if (!parts_.hosts.is_up(host)) parts_.hosts.start(host);
+  if (parts_.hosts.is_paused(host)) parts_.hosts.resume(host);
+}
+
 void Nemesis::end(const std::vector<HostId>& away, Absence how) {
   is_over_ = true;
   traps_.clear();
@@ -232,8 +252,7 @@ void Nemesis::end(const std::vector<HostId>& away, Absence how) {
       parts_.hosts.kill(host, nanoseconds(-1));
       continue;
     }
-    if (!parts_.hosts.is_up(host)) parts_.hosts.start(host);
-    if (parts_.hosts.is_paused(host)) parts_.hosts.resume(host);
+    revive(host);
     if (is_away) begin_absence(host, how);
   }
 }

@@ -89,6 +89,8 @@ class Nemesis {
 
   void strike(std::uint32_t index);
   void heal(Actor& actor);
+  void heal_all();
+  void revive(HostId host);
   void end_leaving(const Actor& actor);
   void end_failed_disk(const Actor& actor);
   std::int64_t slowness(HostId host) const;

@@ -44,6 +44,20 @@ class Workflow(unittest.TestCase):
         self.assertEqual(1, run("Simulate", SHARD="1/1"))
         self.assertEqual(65, run("Simulate", SHARD="1/2", SCENARIO="campaign.html"))
 
+    def test_the_cache_keeps_unreadable_files_without_root(self):
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        steps = yaml.safe_load((EXAMPLES / "action.yml").read_text())["runs"]["steps"]
+        pack, unpack = (next(step["run"] for step in steps if step["name"] == f"{verb} the cache")
+                        for verb in ("Pack", "Unpack"))
+        user = {"user": "nobody", "group": "nogroup", "extra_groups": []} if os.getuid() == 0 else {}
+        if user:
+            shutil.chown(home, "nobody")
+        shadow = home / ".cache/pawl-sim/shadow"
+        for script in unpack, f"echo x > {shadow}; chmod 0 {shadow}", pack, f"rm -f {shadow}", unpack:
+            subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=home, check=True, **user,
+                           env={"PATH": "/usr/bin", "HOME": home, "PAWL_AS_OWNER": "unshare -Ur"})
+        self.assertEqual((0, 2), (shadow.stat().st_mode & 0o777, shadow.stat().st_size))
+
     def test_commands_find_the_bug_and_keep_the_evidence(self):
         work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         output("tar", "-xzf", TARBALL, "-C", work, "--strip-components=1")

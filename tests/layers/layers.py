@@ -99,8 +99,9 @@ LAYERS = {
     ),
     "sim/programs": Layer(
         pawl=("core/base", "core/unicode", "sim", "sim/linux", "checker"),
-        headers=("boost/beast/http/", "openssl/") + PROTOBUF + FMT + JSON,
-        libraries=FMT_LIB + JSON_LIB + (r"Boost::headers", r"OpenSSL::Crypto"),
+        headers=("boost/algorithm/", "boost/beast/", "openssl/") + PROTOBUF + FMT + JSON,
+        libraries=FMT_LIB + JSON_LIB + PROTOBUF_LIB + (r"Boost::headers", r"OpenSSL::Crypto",
+                                                       r"PkgConfig::request_codecs"),
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),

@@ -85,9 +85,10 @@ external_test(sim_properties_test properties_test.py sim Quick)
 external_test(sim_properties_campaign properties_test.py campaign Queries)
 external_test(sim_containers_test containers_test.py sim Quick)
 external_test(sim_compose_test containers_test.py sim Compose.test_keys)
+external_test(sim_services_test compose_test.py sim Runtime)
 external_test(sim_mounts_test own_files_test.py sim Mounts)
 # The step `install` of ci/test puts Compose 2 there.
-set_tests_properties(sim_compose_test sim_mounts_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT_MODIFICATION
+set_tests_properties(sim_compose_test sim_services_test sim_mounts_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT_MODIFICATION
                      PATH=path_list_prepend:${CMAKE_SOURCE_DIR}/build/servers/docker-compose/bin)
 external_test(sim_containers_campaign containers_test.py campaign Sources)
 external_test(sim_host_test host_test.py sim)

@@ -20,13 +20,30 @@ inputs:
 runs:
   using: composite
   steps:
+    - name: Install what containers need
+      shell: bash
+      env:
+        SCENARIO: ${{ inputs.scenario }}
+      run: |
+        sed 's/#.*//' "$SCENARIO" | grep -E '\b(compose|images?) *:' > /dev/null || exit 0
+        sudo apt-get update && sudo apt-get install -y skopeo umoci
+        # Ubuntu 24.04 forbids user namespaces by default. Earlier versions lack the setting.
+        sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
+        # An image may have files that even their owner cannot read, except as root of a user namespace.
+        echo "PAWL_AS_OWNER=unshare -Ur" >> "$GITHUB_ENV"
     - name: Restore the disks that `prepare` has made, and the unpacked images
       uses: actions/cache@v4
       with:
-        path: ~/.cache/pawl-sim
+        path: ~/pawl-sim-cache.tar
         # pawl-sim checks each entry against what it was made from, so an old cache is safe.
         key: pawl-sim-${{ inputs.scenario }}-${{ github.run_id }}
         restore-keys: pawl-sim-${{ inputs.scenario }}-
+    - name: Unpack the cache
+      shell: bash
+      run: |
+        mkdir -p ~/.cache/pawl-sim
+        read -ra as_owner <<<"${PAWL_AS_OWNER:-}"
+        [ ! -e ~/pawl-sim-cache.tar ] || "${as_owner[@]}" tar --no-same-owner -xpf ~/pawl-sim-cache.tar -C ~/.cache
     - name: Simulate
       shell: bash
       env:
@@ -43,6 +60,11 @@ runs:
         # Exit codes 1 and 2 are verdicts. With several shards, `pawl-sim merge` gives the verdict for all together.
         [ "$status" -gt 2 ] || [ "${SHARD#*/}" = 1 ] || status=0
         exit "$status"
+    - name: Pack the cache
+      shell: bash
+      run: |
+        read -ra as_owner <<<"${PAWL_AS_OWNER:-}"
+        "${as_owner[@]}" tar --format=posix -cf ~/pawl-sim-cache.tar -C ~/.cache pawl-sim
     - name: Keep the results, and each failure's timeline, trace and replay command
       if: always()
       uses: actions/upload-artifact@v4

@@ -13,15 +13,23 @@ constexpr unsigned kLayerMarkShift = 48;
 std::string readable_path(const ContainerView* container, const std::string& path) {
   if (container == nullptr || !path.starts_with('/')) return path;
   if (const ContainerMount* const mount = container->mount_of(path))
-    return container->source_of(*mount) + path;
+    return container->source_of(*mount) + path.substr(mount->place.size());
   const std::string changed = container->files.changes + path;
   struct stat status{};
   return lstat(changed.c_str(), &status) == 0 ? changed : container->files.image + path;
 }
 
-void show_container_attributes(const ContainerFiles& files, struct stat& status) {
-  const auto found = files.attributes.find({status.st_dev, status.st_ino});
-  const auto set = found == files.attributes.end() ? ContainerFiles::Attributes{} : found->second;
+void note_sync_outside_disk(const ContainerView* container, const std::string& path) {
+  if (container == nullptr || !path.starts_with('/') || container->mount_of(path) != nullptr) return;
+  struct stat status{};
+  if (lstat(readable_path(container, path).c_str(), &status) == 0 && S_ISREG(status.st_mode))
+    container->files.synced_paths.insert(path);
+}
+
+void show_container_attributes(ContainerFiles& files, struct stat& status) {
+  const AttributesByFile& attributes = files.attributes_on(status.st_dev);
+  const auto found = attributes.find({status.st_dev, status.st_ino});
+  const auto set = found == attributes.end() ? ShownAttributes{} : found->second;
   FileOwner owner;
   if (status.st_ino >> kLayerMarkShift != 0) {
     const auto in_image = files.image_owners->find(status.st_ino & ((1ULL << kLayerMarkShift) - 1));

@@ -14,6 +14,9 @@ namespace pawl::sim::external {
 std::string readable_path(const ContainerView* container, const std::string& path);
 
 /// Gives a file outside the volumes the owner and the time of modification that the programs are to see.
-void show_container_attributes(const ContainerFiles& files, struct stat& status);
+void show_container_attributes(ContainerFiles& files, struct stat& status);
+
+/// A program has asked for the file that the kernel names so to be durable. `container` may be null.
+void note_sync_outside_disk(const ContainerView* container, const std::string& path);
 
 }  // namespace pawl::sim::external

@@ -83,12 +83,12 @@ void FileAttributes::note_owner(const struct stat& status, FileOwner owner) {
   if (disk_.identity_of(real_file(status)))
     disk_.set_owner(status.st_ino, owner);
   else if (paths_.is_in_memory(status))
-    paths_.container()->files.attributes[{status.st_dev, status.st_ino}].owner = owner;
+    paths_.container()->files.attributes_on(status.st_dev)[{status.st_dev, status.st_ino}].owner = owner;
 }
 
 void FileAttributes::note_modified(const struct stat& status, std::int64_t time) {
   if (paths_.container() != nullptr && paths_.is_in_memory(status))
-    paths_.container()->files.attributes[{status.st_dev, status.st_ino}].modified =
+    paths_.container()->files.attributes_on(status.st_dev)[{status.st_dev, status.st_ino}].modified =
         time == TimeChange::kNow ? clock_.wall_time() : time;
 }
 

@@ -62,6 +62,9 @@ void FileNames::open(Thread& thread) {
   if (result >= 0 && needs_attributes) {
     const struct stat status = descriptor_status(thread, descriptor);
     is_new ? attributes_.on_made(thread, status) : attributes_.on_written(status);
+    if ((flags & O_DSYNC) != 0)
+      note_sync_outside_disk(paths_.container(),
+                             std::filesystem::read_symlink(descriptor_path(thread, descriptor)));
   }
   thread.answer(result);
 }
@@ -188,8 +191,11 @@ void FileNames::perform(Thread& thread, std::span<const Parent> parents) {
   for (const Parent& parent : parents) places.push_back(parent.place);
   if (result >= 0 && !is_in_memory) disk_.names_changed(system_call_name(thread.call()), places);
   if (const auto path = result >= 0 && notes_owner ? Paths::path_of(thread, 0) : std::nullopt)
-    if (const auto status = paths_.status_of(thread, *path, AT_SYMLINK_NOFOLLOW))
+    if (const auto status = paths_.status_of(thread, *path, AT_SYMLINK_NOFOLLOW)) {
+      if (S_ISFIFO(status->st_mode) && paths_.container()->files.is_shared(status->st_dev))
+        thread.refuse("a directory that several hosts share cannot contain a named pipe");
       attributes_.on_made(thread, *status);
+    }
   thread.answer(result);
 }
 

@@ -13,6 +13,7 @@
 
 #include "core/base/check.h"
 #include "sim/linux/descriptors/transfer_call.h"
+#include "sim/linux/files/container_paths.h"
 #include "sim/linux/memory/memory_map.h"
 
 namespace pawl::sim::external {
@@ -222,6 +223,10 @@ void Files::make_writable(Thread& thread) {
 
 void Files::sync_file(Thread& thread) {
   const OpenFile file = parts_.descriptors.find(thread, thread.int_argument(0));
+  if (std::error_code error; file.kind == OpenFile::Kind::Other)
+    note_sync_outside_disk(
+        parts_.paths.container(),
+        std::filesystem::read_symlink(descriptor_path(thread, thread.int_argument(0)), error));
   if (!is_usable_data(file)) return;
   if (has_disk_failed_ ||
       unreported_errors_.erase({thread.group->id, thread.int_argument(0), file.inode}) > 0)
@@ -261,9 +266,9 @@ void Files::sync_mappings(Thread& thread) {
   std::optional<std::uint64_t> number;
   for (const MemoryRegion& region : memory_map_of(thread.tid)) {
     const ByteRange addresses{std::max(begin, region.begin), std::min(end, region.end)};
-    if (addresses.begin >= addresses.end || !region.permissions.ends_with('s') ||
-        !parts_.descriptors.is_data(region.path))
-      continue;
+    if (addresses.begin >= addresses.end || !region.permissions.ends_with('s')) continue;
+    note_sync_outside_disk(parts_.paths.container(), region.path);
+    if (!parts_.descriptors.is_data(region.path)) continue;
     if (has_disk_failed_) return fail(thread, EIO);
     number = parts_.disk.sync_range(
         "msync", region.inode,

@@ -30,9 +30,10 @@ struct Mount {
 std::vector<Mount> mounts_of(const ContainerSettings& container) {
   const auto options = [](bool is_read_only) { return is_read_only ? "ro,noatime" : "rw,noatime"; };
   std::vector<Mount> mounts{{"overlay", "/", "overlay", options(container.is_read_only), "8:1"},
-                            {"proc", "/proc", "proc", "rw,noatime", "0:20"}};
+                            {"proc", "/proc", "proc", "rw,noatime", "0:20"},
+                            {"cgroup", kControlGroupMount, "cgroup2", "ro,noatime", "0:22"}};
   for (const ContainerMount& each : container.mounts)
-    mounts.push_back(each.kind == ContainerMount::Kind::Disk
+    mounts.push_back(each.kind != ContainerMount::Kind::Memory
                          ? Mount{"/dev/sdb1", each.place, "ext4", options(each.is_read_only), "8:17"}
                          : Mount{"tmpfs", each.place, "tmpfs", options(each.is_read_only), "0:21"});
   return mounts;
@@ -121,7 +122,7 @@ std::string stat_of(const Group& process, std::size_t thread_count) {
   std::string rest;
   for (int field = 26; field <= 52; ++field) rest += " 0";
   return fmt::format("{} ({}) {} {} {} {} 0 -1 0 0 0 0 0 {} 0 {} 0 20 0 {} 0 {} {} {} {}{}\n", process.id,
-                     process.program, state_of(process).front(), process.parent_id, process.job_id,
+                     process.program, state_of(process).front(), shown_parent_of(process), process.job_id,
                      process.session_id, process.cpu_time / kTick, process.children_cpu_time / kTick,
                      thread_count, process.started_at / kTick, kVirtualBytes, kResidentBytes / kProcPageSize,
                      RLIM_INFINITY, rest);
@@ -155,6 +156,10 @@ std::optional<std::string> ProcFiles::content_of(const Thread& thread, std::stri
 
 std::optional<std::string> ProcFiles::machine_file(std::string_view name) const {
   static const std::map<std::string_view, std::string_view> fixed{
+      {"cgroups",
+       "#subsys_name\thierarchy\tnum_cgroups\tenabled\ncpuset\t0\t1\t1\ncpu\t0\t1\t1\ncpuacct\t0\t1\t1\n"
+       "blkio\t0\t1\t1\nmemory\t0\t1\t1\npids\t0\t1\t1\n"},
+      {"cmdline", "ro\n"},
       {"filesystems", "nodev\ttmpfs\nnodev\tproc\n\text4\n"},
       {"loadavg", "0.00 0.00 0.00 1/1 1\n"},
       {"swaps", "Filename\tType\tSize\tUsed\tPriority\n"},
@@ -170,6 +175,7 @@ std::optional<std::string> ProcFiles::machine_file(std::string_view name) const 
       {"sys/kernel/ostype", "Linux\n"},
       {"sys/kernel/pid_max", "2147483647\n"},
       {"sys/kernel/ngroups_max", "65536\n"},
+      {"sys/kernel/threads-max", "32768\n"},
       {"sys/net/core/somaxconn", "4096\n"},
       {"sys/net/ipv4/ip_local_port_range", "32768\t60999\n"},
       {"sys/net/ipv6/bindv6only", "0\n"},
@@ -178,7 +184,7 @@ std::optional<std::string> ProcFiles::machine_file(std::string_view name) const 
   if (const auto found = fixed.find(name); found != fixed.end()) return std::string(found->second);
   if (name == "mounts") return mounts_text(*host_);
   if (name == "meminfo") return meminfo_text();
-  if (name == "net/if_inet6") return ipv6_interface_list(host_->network.own_ip());
+  if (name == "net/if_inet6") return ipv6_interface_list(host_->network);
   if (name == "uptime")
     return fmt::format("{}.{:02} 0.00\n", clock_.now() / kSecond, clock_.now() % kSecond * 100 / kSecond);
   return socket_table(name, host_->network, status_);
@@ -198,6 +204,7 @@ std::optional<std::string> ProcFiles::process_file(const ProcessPath& path) cons
   if (name == "limits") return limits_text(process);
   if (name == "comm") return process.program + '\n';
   if (name == "cgroup") return "0::/\n";
+  if (name == "oom_score_adj") return "0\n";
   if (name == "io")
     return "rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\ncancelled_write_bytes: "
            "0\n";
@@ -212,7 +219,7 @@ std::string ProcFiles::status_of(const Group& process, std::size_t thread_count)
       "VmRSS:\t{6:>8} kB\nRssAnon:\t{6:>8} kB\nVmData:\t{6:>8} kB\nVmSwap:\t       0 kB\nThreads:\t{7}\n"
       "CapEff:\t{10:016x}\nCpus_allowed_list:\t0-{8}\nvoluntary_ctxt_switches:\t0\n"
       "nonvoluntary_ctxt_switches:\t0\n",
-      process.program, state_of(process), process.id, process.parent_id, ids_text(process.user.users),
+      process.program, state_of(process), process.id, shown_parent_of(process), ids_text(process.user.users),
       kVirtualBytes >> 10U, kResidentBytes >> 10U, thread_count, cpu_count_ - 1,
       ids_text(process.user.groups), capabilities_of(process));
 }

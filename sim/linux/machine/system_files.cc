@@ -52,6 +52,8 @@ bool SystemFiles::is_hidden(const Thread& thread, std::string_view path) const {
   // Runtimes would take their number of CPUs from the limits of the real control group.
   if (!is_networked_) return path.starts_with("/sys/fs/cgroup");
   if (const auto own = proc_.process_path(thread, path)) return !is_real_process_file(own->file);
+  // These files of a container are its own.
+  if (paths_.container() != nullptr && lies_in(path, kControlGroupMount)) return false;
   // Listings answers for the directory itself.
   return (path.starts_with("/proc/") && path != "/proc/") || path.starts_with("/sys/");
 }

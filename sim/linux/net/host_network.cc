@@ -107,7 +107,7 @@ int HostNetwork::id_of(const std::string& name) const {
 
 Address HostNetwork::redirected(Address address) const {
   for (const auto& [from, to] : redirects_)
-    if (from.ip == address.ip && (from.port == 0 || from.port == address.port))
+    if (from.ip == address.ip && (from.port == 0 ? !address.is_v6 : from.port == address.port))
       return {to.ip, to.port == 0 ? address.port : to.port, address.is_v6};
   return address;
 }

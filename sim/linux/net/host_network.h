@@ -49,6 +49,7 @@ class HostNetwork {
   static void disconnect_datagrams(Socket& socket);
   int send_datagram(Socket& socket, Address to, std::string bytes);
   std::uint32_t own_ip() const { return ip_of_host(identity_.index); }
+  Address shown(Address address) const { return shown_address(redirects_, address); }
   /// Those that a program holds and that listen, have a connection, or are bound for datagrams.
   std::vector<const Socket*> open_sockets() const;
   /// The program is about to write at most so many bytes to the stand-in.

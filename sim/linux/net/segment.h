@@ -2,6 +2,7 @@
 // What travels between simulated hosts.
 
 #include <cstdint>
+#include <span>
 #include <string>
 
 namespace pawl::sim::external {
@@ -24,6 +25,13 @@ struct Redirect {
   Address from;
   Address to;
 };
+
+/// How programs see an address of a host: as the first address that is redirected to that host as a whole.
+inline Address shown_address(std::span<const Redirect> redirects, Address address) {
+  for (const auto& [from, to] : redirects)
+    if (!address.is_v6 && from.port == 0 && to.ip == address.ip) return {from.ip, address.port};
+  return address;
+}
 
 /// One end of a connection.
 struct Endpoint {

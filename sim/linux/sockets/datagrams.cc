@@ -99,7 +99,7 @@ std::int64_t Datagrams::receive(Thread& thread, Socket& socket, const Slot& slot
       return -EFAULT;
     size += part;
   }
-  const std::string sender = address_bytes(socket, datagram.from);
+  const std::string sender = address_bytes(socket, parts_.host->network.shown(datagram.from));
   if (slot.header != 0)
     finish_message(thread, slot.header,
                    {sender, arrival_of(socket, datagram.to), size < datagram.bytes.size() ? MSG_TRUNC : 0});
@@ -143,7 +143,7 @@ std::int64_t Datagrams::send(Thread& thread, Socket& socket, const Slot& slot) {
   const std::int64_t size = std::ssize(bytes);
   HostNetwork& network = parts_.host->network;
   if (socket.family == AF_NETLINK) {
-    for (std::string& reply : answer_netlink(thread, network.own_ip(), bytes))
+    for (std::string& reply : answer_netlink(thread, network, bytes))
       add_datagram(socket, {.bytes = std::move(reply)});
     return size;
   }
@@ -154,7 +154,7 @@ std::int64_t Datagrams::send(Thread& thread, Socket& socket, const Slot& slot) {
       is_sendto ? thread.argument(4) : reinterpret_cast<std::uint64_t>(message.msg_name);
   if (name == 0 && socket.remote.port == 0) return -EDESTADDRREQ;
   const auto to =
-      name == 0 ? socket.remote
+      name == 0 ? network.shown(socket.remote)
                 : load_address(thread, socket, name,
                                is_sendto ? thread.int_argument(5) : static_cast<int>(message.msg_namelen));
   if (!to) return to.error();

@@ -24,6 +24,7 @@ struct Interface {
   int index = 0;
   std::string_view name;
   std::uint32_t ip = 0;
+  in6_addr ipv6{};
   std::uint8_t prefix_length = 0;
   std::uint8_t ipv6_prefix_length = 0;
   unsigned flags = 0;
@@ -35,18 +36,20 @@ struct Interface {
   std::uint32_t broadcast() const { return index == kLoopbackIndex ? 0 : ip | ~mask(); }
 };
 
-std::array<Interface, 2> interfaces_of(std::uint32_t host_ip) {
+std::array<Interface, 2> interfaces_of(const HostNetwork& network) {
   constexpr unsigned kRunning = IFF_UP | IFF_RUNNING;
-  return {{{kLoopbackIndex, "lo", INADDR_LOOPBACK, 8, 128, kRunning | IFF_LOOPBACK, 65'536, ARPHRD_LOOPBACK},
+  return {{{kLoopbackIndex, "lo", INADDR_LOOPBACK, in6addr_loopback, 8, 128, kRunning | IFF_LOOPBACK, 65'536,
+            ARPHRD_LOOPBACK},
            {kEthernetIndex,
             "eth0",
-            host_ip,
+            network.shown({network.own_ip()}).ip,
+            ipv6_of({network.own_ip(), 0, true}),
             24,
             64,
             kRunning | IFF_BROADCAST | IFF_MULTICAST,
             1'500,
             ARPHRD_ETHER,
-            {2, 0, 10, 0, 0, static_cast<std::uint8_t>(host_ip)}}}};
+            {2, 0, 10, 0, 0, static_cast<std::uint8_t>(network.own_ip())}}}};
 }
 
 std::string attribute(unsigned short type, const std::string& value) {
@@ -68,7 +71,7 @@ std::string address_body(const Interface& each, std::uint8_t family) {
   const std::uint8_t scope = each.index == kLoopbackIndex ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
   std::string body = raw_bytes(ifaddrmsg{family, is_v6 ? each.ipv6_prefix_length : each.prefix_length,
                                          IFA_F_PERMANENT, scope, static_cast<unsigned>(each.index)});
-  if (is_v6) return body + attribute(IFA_ADDRESS, raw_bytes(ipv6_of({each.ip, 0, true})));
+  if (is_v6) return body + attribute(IFA_ADDRESS, raw_bytes(each.ipv6));
   for (const unsigned short type : {IFA_ADDRESS, IFA_LOCAL})
     body += attribute(type, raw_bytes(htonl(each.ip)));
   if (each.broadcast() != 0) body += attribute(IFA_BROADCAST, raw_bytes(htonl(each.broadcast())));
@@ -84,8 +87,8 @@ std::string default_route_body(const Interface& each) {
 
 /// Nothing if the request is not simulated.
 std::optional<std::vector<std::string>> listed_bodies(const nlmsghdr& request, int family,
-                                                      std::uint32_t host_ip) {
-  const auto interfaces = interfaces_of(host_ip);
+                                                      const HostNetwork& network) {
+  const auto interfaces = interfaces_of(network);
   std::vector<std::string> bodies;
   if ((request.nlmsg_flags & NLM_F_DUMP) == 0) return std::nullopt;
   if (request.nlmsg_type == RTM_GETLINK) {
@@ -108,7 +111,7 @@ sockaddr ipv4_sockaddr(std::uint32_t ip) {
 
 }  // namespace
 
-std::vector<std::string> answer_netlink(const Thread& thread, std::uint32_t host_ip,
+std::vector<std::string> answer_netlink(const Thread& thread, const HostNetwork& network,
                                         std::string_view requests) {
   std::vector<std::string> replies;
   nlmsghdr request{};
@@ -121,7 +124,7 @@ std::vector<std::string> answer_netlink(const Thread& thread, std::uint32_t host
                                 request.nlmsg_seq, kNetlinkPort}) +
              body;
     };
-    const auto bodies = listed_bodies(request, requests[at + sizeof request], host_ip);
+    const auto bodies = listed_bodies(request, requests[at + sizeof request], network);
     if (!bodies) {
       thread.note_gap(fmt::format("netlink request {}", request.nlmsg_type));
       replies.push_back(message(NLMSG_ERROR, 0, raw_bytes(nlmsgerr{-EOPNOTSUPP, request})));
@@ -136,12 +139,12 @@ std::vector<std::string> answer_netlink(const Thread& thread, std::uint32_t host
   return replies;
 }
 
-void list_interfaces(Thread& thread, std::uint32_t host_ip) {
+void list_interfaces(Thread& thread, const HostNetwork& network) {
   ifconf list{};
   if (!thread.read(thread.argument(2), &list, sizeof list)) return thread.answer(-EFAULT);
   const auto place = reinterpret_cast<std::uint64_t>(list.ifc_buf);
   std::uint64_t size = 0;
-  for (const Interface& each : interfaces_of(host_ip)) {
+  for (const Interface& each : interfaces_of(network)) {
     if (place != 0 && std::cmp_greater(size + sizeof(ifreq), list.ifc_len)) break;
     ifreq entry{};
     each.name.copy(entry.ifr_name, IFNAMSIZ - 1);
@@ -153,11 +156,11 @@ void list_interfaces(Thread& thread, std::uint32_t host_ip) {
   thread.answer(0);
 }
 
-void describe_interface(Thread& thread, std::uint32_t host_ip) {
+void describe_interface(Thread& thread, const HostNetwork& network) {
   ifreq entry{};
   if (!thread.read(thread.argument(2), &entry, sizeof entry)) return thread.answer(-EFAULT);
   const int command = thread.int_argument(1);
-  const auto interfaces = interfaces_of(host_ip);
+  const auto interfaces = interfaces_of(network);
   const std::string_view name(entry.ifr_name, strnlen(entry.ifr_name, IFNAMSIZ));
   const auto found = std::ranges::find_if(interfaces, [&](const Interface& each) {
     return command == SIOCGIFNAME ? each.index == entry.ifr_ifindex : each.name == name;
@@ -181,10 +184,10 @@ void describe_interface(Thread& thread, std::uint32_t host_ip) {
   thread.answer(0);
 }
 
-std::string ipv6_interface_list(std::uint32_t host_ip) {
+std::string ipv6_interface_list(const HostNetwork& network) {
   std::string text;
-  for (const Interface& each : interfaces_of(host_ip)) {
-    const in6_addr address = ipv6_of({each.ip, 0, true});
+  for (const Interface& each : interfaces_of(network)) {
+    const in6_addr address = each.ipv6;
     text += fmt::format("{:02x} {:02x} {:02x} {} 80 {:>8}\n", fmt::join(address.s6_addr, ""), each.index,
                         each.ipv6_prefix_length, each.index == kLoopbackIndex ? "10" : "00", each.name);
   }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/linux/net/host_network.h"
 #include "sim/linux/tracing/thread_table.h"
 
 namespace pawl::sim::external {
@@ -17,13 +18,13 @@ inline constexpr int kEthernetIndex = 2;
 inline constexpr std::uint32_t kNetlinkPort = 1;
 
 /// The datagrams that answer the thread's requests to NETLINK_ROUTE.
-std::vector<std::string> answer_netlink(const Thread& thread, std::uint32_t host_ip,
+std::vector<std::string> answer_netlink(const Thread& thread, const HostNetwork& network,
                                         std::string_view requests);
 /// Answers SIOCGIFCONF.
-void list_interfaces(Thread& thread, std::uint32_t host_ip);
+void list_interfaces(Thread& thread, const HostNetwork& network);
 /// Answers an ioctl that asks for one property of one interface.
-void describe_interface(Thread& thread, std::uint32_t host_ip);
+void describe_interface(Thread& thread, const HostNetwork& network);
 /// The content of /proc/net/if_inet6.
-std::string ipv6_interface_list(std::uint32_t host_ip);
+std::string ipv6_interface_list(const HostNetwork& network);
 
 }  // namespace pawl::sim::external

@@ -120,7 +120,13 @@ std::expected<std::uint64_t, int> LocalSockets::file_at(Thread& thread, const st
   if (!status) return std::unexpected(status.error() == ENOTDIR ? ENOTDIR : ENOENT);
   if (!S_ISSOCK(status->st_mode)) return std::unexpected(ECONNREFUSED);
   if (const auto identity = parts_.disk.identity_of(real_file(*status))) return identity->inode;
-  if (parts_.paths.is_in_memory(*status)) return ~status->st_ino;
+  // The host that makes a socket is the first to ask for it.
+  if (const ContainerView* const container = parts_.paths.container();
+      container != nullptr && container->files.is_shared(status->st_dev) &&
+      container->files.shared->socket_owners.try_emplace(status->st_ino, &container->files).first->second !=
+          &container->files)
+    thread.refuse(fmt::format("{} is a socket of another host; connect to that host through TCP", path));
+  if (parts_.paths.is_in_memory(*status)) return ~(status->st_ino ^ (status->st_dev << 32U));
   return std::unexpected(ENOENT);
 }
 

@@ -38,7 +38,7 @@ void congestion_option(Kernel& kernel, Thread& thread) {
 
 template <auto function>
 void interface_query(Kernel& kernel, Thread& thread) {
-  function(thread, kernel.host->network.own_ip());
+  function(thread, kernel.host->network);
 }
 
 CallSelector socket_option(std::string_view name, std::uint32_t level, std::uint32_t number) {

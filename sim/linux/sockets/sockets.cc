@@ -194,7 +194,8 @@ void Sockets::report_name(Thread& thread) {
   if (thread.call() == SYS_getpeername && !is_connected) return thread.answer(-ENOTCONN);
   store_socket_address(
       thread, thread.argument(1), thread.argument(2),
-      address_bytes(socket, thread.call() == SYS_getpeername ? socket.remote : socket.local));
+      address_bytes(socket,
+                    network().shown(thread.call() == SYS_getpeername ? socket.remote : socket.local)));
   thread.answer(0);
 }
 
@@ -397,7 +398,7 @@ void Sockets::try_accept(Thread& thread, Socket& listener) {
         thread, SYS_recvfrom,
         {thread.argument(0), parts_.tracer.address_of(&parts_.tracer.shared().words), 1, MSG_DONTWAIT, 0, 0});
     store_socket_address(thread, thread.argument(1), thread.argument(2),
-                         address_bytes(socket, socket.remote));
+                         address_bytes(socket, network().shown(socket.remote)));
   }
   thread.answer(result);
 }

@@ -1,7 +1,9 @@
 // The rows of call_table.h for processes and threads.
 
 #include <asm/prctl.h>
+#include <linux/filter.h>
 #include <linux/futex.h>
+#include <linux/seccomp.h>
 #include <sys/prctl.h>
 
 #include <cerrno>
@@ -14,7 +16,7 @@ namespace pawl::sim::external {
 namespace {
 
 void get_process_id(Kernel&, Thread& thread) { thread.answer(thread.group->id); }
-void get_parent_id(Kernel&, Thread& thread) { thread.answer(thread.group->parent_id); }
+void get_parent_id(Kernel&, Thread& thread) { thread.answer(shown_parent_of(*thread.group)); }
 void get_thread_id(Kernel&, Thread& thread) { thread.answer(thread.id); }
 
 void execute_program(Kernel& kernel, Thread& thread) {
@@ -54,6 +56,30 @@ void set_thread_name(Kernel&, Thread& thread) {
   thread.name = thread.read_path(thread.argument(1)).value_or("").substr(0, kNameSizeMax);
 }
 
+/// Entry points use `chroot --userspec=USER /` to become another user.
+void change_root(Kernel& kernel, Thread& thread) {
+  const std::optional<CallPath> path = Paths::path_of(thread, 0);
+  if (!path) return thread.answer(-Paths::error_of_path(thread, 0));
+  const auto target = kernel.paths.status_of(thread, {AT_FDCWD, kernel.paths.resolve(thread, *path)}, 0);
+  if (!target || !S_ISDIR(target->st_mode)) return thread.answer(target ? -ENOTDIR : -target.error());
+  if (thread.group->user.effective().user != 0) return thread.answer(-EPERM);
+  const auto root = kernel.paths.status_of(thread, {AT_FDCWD, "/"}, 0);
+  if (root && root->st_dev == target->st_dev && root->st_ino == target->st_ino) return thread.answer(0);
+  thread.decline(EPERM, "chroot to another directory than /");
+}
+
+/// Programs pass invalid arguments on purpose, to learn whether the kernel has seccomp.
+void accept_seccomp_filter(Kernel&, Thread& thread) {
+  constexpr std::uint64_t kHarmlessFlags =
+      SECCOMP_FILTER_FLAG_TSYNC | SECCOMP_FILTER_FLAG_LOG | SECCOMP_FILTER_FLAG_SPEC_ALLOW;
+  const bool is_valid = thread.call() == SYS_prctl ? thread.argument(1) == SECCOMP_MODE_FILTER
+                                                   : (thread.argument(1) & ~kHarmlessFlags) == 0;
+  if (!is_valid) return thread.answer(-EINVAL);
+  sock_fprog filter{};
+  if (!thread.read(thread.argument(2), &filter, sizeof filter)) return thread.answer(-EFAULT);
+  thread.answer(filter.len == 0 || filter.len > BPF_MAXINSNS ? -EINVAL : 0);
+}
+
 CallSelector futex_operation(std::string_view name, std::uint32_t value) {
   return {"futex", name, {{1, value, static_cast<std::uint32_t>(FUTEX_CMD_MASK)}}};
 }
@@ -64,6 +90,8 @@ CallSelector arch_option(std::string_view name, std::uint32_t value) {
   return {"arch_prctl", name, {{0, value}}};
 }
 
+constexpr std::string_view kUnenforcedFilter =
+    "The filter is accepted and not enforced, because it would also apply to the supervisor's calls.";
 constexpr std::string_view kOwnThread = "Concerns only the calling thread.";
 
 }  // namespace
@@ -73,7 +101,8 @@ CallSection process_rows() {
       "Processes and threads",
       {
           simulated({"getpid"}, get_process_id, "children",
-                    "IDs are simulated, and differ between hosts and starts."),
+                    "IDs are simulated, and differ between hosts and starts. The entry point of an image has "
+                    "the ID 1."),
           simulated({"getppid"}, get_parent_id, "orphans",
                     "The parent of an orphan is 1, or the nearest subreaper."),
           simulated({"gettid"}, get_thread_id, "thread_ids", "As `getpid`."),
@@ -102,10 +131,19 @@ CallSection process_rows() {
           simulated({"setsid"}, handler<&Kernel::family, &Family::create_session>, "sessions",
                     "As `setpgid`. It also succeeds in the first process of a command."),
           refused({"pidfd_open"}, ENOSYS, "Programs fall back to `wait4` and `kill`, as before Linux 5.3."),
-          refused({"unshare setns chroot ptrace"}, EPERM, "As in a container without privileges."),
-          refused({"seccomp"}, ENOSYS, "A program's own filter would also apply to the supervisor's calls."),
+          refused({"unshare setns ptrace"}, EPERM, "As in a container without privileges."),
+          simulated({"chroot"}, change_root, "change_of_root",
+                    "Root may name `/`, which changes nothing. Other directories are refused."),
+          simulated({"seccomp", "SECCOMP_SET_MODE_FILTER", {{0, SECCOMP_SET_MODE_FILTER}}},
+                    accept_seccomp_filter, "seccomp_filters", kUnenforcedFilter),
+          refused({"seccomp"}, EINVAL, "As on a kernel without the operation."),
+          simulated(prctl_option("PR_SET_SECCOMP", PR_SET_SECCOMP), accept_seccomp_filter, "seccomp_filters",
+                    kUnenforcedFilter),
+          passed_on(prctl_option("PR_GET_SECCOMP", PR_GET_SECCOMP), "seccomp_filters",
+                    "Says that there is a filter from the start, as in Docker."),
           simulated({"getrlimit setrlimit prlimit64"}, exchange_resource_limit, "limits initial_limits",
-                    "Limits start the same on every machine, with 4,096 descriptors. Those on descriptors, "
+                    "Limits start the same on every machine, with 4,096 descriptors, or 1,048,576 in a "
+                    "container. Those on descriptors, "
                     "file sizes and memory are enforced."),
           passed_on({"personality", "query", {{0, UINT32_MAX}}}, "thread_settings",
                     "Address randomisation is always off."),

@@ -190,7 +190,10 @@ void Processes::end_killed() {
 void Processes::end_process(Group& group, int status, const Thread* reaped) {
   // Whether there is a core dump depends on the real machine.
   status &= ~WCOREFLAG;
-  if (group.id == first_id_ && !awaits_all_) return finish(status);
+  if (group.id == first_id_ && !awaits_all_) {
+    if (!parts_.keeps_background || parts_.threads.groups().size() == 1) return finish(status);
+    set_end(status);
+  }
   if (group.id == first_id_) first_status_ = status;
   if (awaits_all_ && group.creator_id == first_id_ && first_exec_count_ == 1) child_status_ = status;
   for (Thread& thread : parts_.threads)
@@ -205,12 +208,16 @@ void Processes::end_process(Group& group, int status, const Thread* reaped) {
   finish(WIFSIGNALED(*first_status_) ? child_status_.value_or(*first_status_) : *first_status_);
 }
 
+void Processes::set_end(int status) {
+  end_ = end_text(status);
+  exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
 void Processes::finish(int status) {
   prepare_end(nullptr);
   parts_.tracer.kill_all();
   parts_.tracer.check_launch();
-  end_ = end_text(status);
-  exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  set_end(status);
   while (!parts_.threads.groups().empty()) {
     parts_.timers.on_exit(parts_.threads.groups().front());
     parts_.threads.end_process(parts_.threads.groups().front());

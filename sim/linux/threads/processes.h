@@ -25,6 +25,8 @@ class Processes {
     const Streams& streams;
     /// It is a command on a networked host. Otherwise only a wrapper script may start processes.
     bool may_fork;
+    /// As in Program.
+    bool keeps_background;
   };
   explicit Processes(const Parts& parts) : parts_(parts) {}
   /// All processes are about to be killed.
@@ -56,13 +58,14 @@ class Processes {
   /// others may outlive the first, and the child of the shell decides how the program has ended.
   void await_all() { awaits_all_ = parts_.may_fork; }
 
-  /// As ProcessOutput::end. When the first process ends, all do.
+  /// As ProcessOutput::end. When the first process ends, all do, unless the program keeps its background.
   const std::string& end() const { return end_; }
   int exit_code() const { return exit_code_; }
 
  private:
   void end_process(Group& group, int status, const Thread* reaped);
   void finish(int status);
+  void set_end(int status);
   void release_vfork_parent(const Group& child);
 
   Parts parts_;

@@ -72,6 +72,18 @@ void queue_signal(Thread& thread, const siginfo_t& info) {
 
 bool is_terminal_stop(int signal) { return signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU; }
 
+/// Linux gives process 1 only the signals that it handles, those of the CPU, and a SIGKILL from outside. Its
+/// own abort() would end it by another signal, so that one is let through.
+bool is_withheld_from_init(const Group& group, const siginfo_t& info) {
+  const int signal = info.si_signo;
+  if (group.id != ThreadTable::kInitId || (signal == SIGKILL && info.si_pid == ThreadTable::kOutsideId) ||
+      (signal == SIGABRT && info.si_pid == group.id))
+    return false;
+  const bool is_of_cpu = info.si_code > 0 && (signal == SIGSEGV || signal == SIGBUS || signal == SIGILL ||
+                                              signal == SIGFPE || signal == SIGTRAP || signal == SIGSYS);
+  return !is_of_cpu && has_default_action(group, signal);
+}
+
 /// The real ID of the process whose directory in /proc this descriptor is. The process may be gone.
 std::optional<int> process_of_descriptor(const Thread& thread, int descriptor) {
   constexpr std::string_view kProc = "/proc/";
@@ -133,16 +145,33 @@ void Signals::send_to_process(Thread& thread) {
   if (!info) return;
   const int id = thread.int_argument(0);
   if (id == ThreadTable::kOutsideId && info->si_signo == 0) return thread.answer(0);
-  if (id == ThreadTable::kOutsideId || id == ThreadTable::kInitId) return thread.answer(-EPERM);
-  const Group* const named = id > 0 ? threads_.process_for(thread, id) : nullptr;
+  if (id == ThreadTable::kOutsideId) return thread.answer(-EPERM);
   const std::int64_t job_id = id == 0 ? thread.group->job_id : -std::int64_t{id};
   bool is_found = false;
-  for (Group* process : threads_.processes()) {
-    if (id > 0 ? process != named : id == -1 ? process == thread.group : process->job_id != job_id) continue;
-    is_found = true;
-    if (info->si_signo != 0 && !process->has_ended) signal_group(*process, *info);
+  for (ThreadTable* const command :
+       thread.group->container != nullptr ? ipc_.commands : std::vector{&threads_}) {
+    const Group* const named = id > 0 ? command->process_for(thread, id) : nullptr;
+    for (Group* process : command->processes()) {
+      const bool is_meant = id > 0     ? process == named
+                            : id == -1 ? process != thread.group && process->id != ThreadTable::kInitId
+                                       : process->job_id == job_id;
+      is_found = is_found || is_meant;
+      if (!is_meant || info->si_signo == 0 || process->has_ended) continue;
+      if (command == &threads_) {
+        signal_group(*process, *info);
+      } else {
+        command->arrived_signals.emplace_back(process->id, *info);
+        ipc_.has_passed_signals = true;
+      }
+    }
   }
-  thread.answer(is_found ? 0 : -ESRCH);
+  thread.answer(is_found ? 0 : id == ThreadTable::kInitId ? -EPERM : -ESRCH);
+}
+
+void Signals::take_arrived() {
+  for (const auto& [id, info] : std::exchange(threads_.arrived_signals, {}))
+    if (Group* const process = threads_.find_process(id); process != nullptr && !process->has_ended)
+      signal_group(*process, info);
 }
 
 void Signals::send_to_thread(Thread& thread) {
@@ -201,6 +230,7 @@ void Signals::get_owner(Thread& thread) {
 
 void Signals::signal_thread(Thread& thread, const siginfo_t& info) {
   const bool is_blocked = blocks(thread, info.si_signo);
+  if (!is_blocked && is_withheld_from_init(*thread.group, info)) return;
   if (controls_job(*thread.group, info.si_signo, is_blocked)) return;
   if (!is_blocked) return queue_signal(thread, info);
   // It stays pending in the kernel, where sigwait and signalfd find it.
@@ -214,6 +244,7 @@ void Signals::signal_group(Group& group, const siginfo_t& info) {
     if (thread.group != &group || thread.wait == Wait::Exit || blocks(thread, info.si_signo)) continue;
     if (oldest == nullptr || thread.id < oldest->id) oldest = &thread;
   }
+  if (oldest != nullptr && is_withheld_from_init(group, info)) return;
   if (controls_job(group, info.si_signo, oldest == nullptr)) return;
   if (oldest != nullptr) return queue_signal(*oldest, info);
   siginfo_t sent = disguised(info);
@@ -252,6 +283,7 @@ int Signals::on_delivery(Thread& thread, int signal) {
   siginfo_t info{};
   if (ptrace(PTRACE_GETSIGINFO, thread.tid, nullptr, &info) != 0) return signal;
   correct(thread, info);
+  if (is_withheld_from_init(*thread.group, info)) return 0;
   ptrace(PTRACE_SETSIGINFO, thread.tid, nullptr, &info);
   return signal;
 }

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdint>
 
+#include "sim/linux/host_ipc.h"
 #include "sim/linux/time/virtual_clock.h"
 #include "sim/linux/tracing/thread_table.h"
 
@@ -18,8 +19,8 @@ bool has_default_action(const Group& group, int signal);
 class Signals {
  public:
   /// `user` is the user ID that the program sees.
-  Signals(Tracer& tracer, ThreadTable& threads, const VirtualClock& clock, std::uint32_t user)
-      : tracer_(tracer), threads_(threads), clock_(clock), user_(user) {}
+  Signals(Tracer& tracer, ThreadTable& threads, const VirtualClock& clock, HostIpc& ipc, std::uint32_t user)
+      : tracer_(tracer), threads_(threads), clock_(clock), ipc_(ipc), user_(user) {}
 
   // System calls.
   /// kill and rt_sigqueueinfo.
@@ -40,6 +41,8 @@ class Signals {
   void signal_thread(Thread& thread, const siginfo_t& info);
   void signal_group(Group& group, const siginfo_t& info);
 
+  /// Sends what other commands have left in ThreadTable::arrived_signals.
+  void take_arrived();
   /// Hands the thread's signals to the kernel, just before it runs.
   static void deliver(Thread& thread);
   /// The kernel is about to deliver this signal to the thread. Returns the one to deliver instead, or 0.
@@ -64,6 +67,7 @@ class Signals {
   Tracer& tracer_;
   ThreadTable& threads_;
   const VirtualClock& clock_;
+  HostIpc& ipc_;
   std::uint32_t user_;
 };
 

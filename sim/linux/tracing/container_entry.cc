@@ -24,7 +24,7 @@ bool make_read_only(int directory, const char* path) {
 ContainerEntry::ContainerEntry(const ContainerView& container, const Program& program)
     : container_(container), copies_(container.settings.mounts.size()) {
   for (const ContainerMount& mount : container.settings.mounts)
-    sources_.push_back(container.source_of(mount) + mount.place);
+    sources_.push_back(container.source_of(mount));
   constexpr std::string_view kSearchPath = "PATH=";
   for (const std::string_view setting : program.environment)
     if (setting.starts_with(kSearchPath) && !program.path.contains('/'))

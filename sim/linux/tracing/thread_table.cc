@@ -45,9 +45,15 @@ void Thread::refuse(std::string_view reason) const {
       fmt::format("unsupported system call {} in {}: {}", system_call_name(call()), group->program, reason));
 }
 
-ThreadTable::ThreadTable(pid_t first_process, std::uint32_t number)
+int shown_parent_of(const Group& process) {
+  return process.container != nullptr && process.parent_id == ThreadTable::kOutsideId ? 0 : process.parent_id;
+}
+
+ThreadTable::ThreadTable(pid_t first_process, std::uint32_t number, bool is_init)
     : next_id_(kOutsideId + 1 + static_cast<int>(number % 1'000'000) * kIdsPerProgram) {
-  Group& first = *add_process(first_process, kOutsideId).group;
+  Thread& thread = add_process(first_process, kOutsideId);
+  Group& first = *thread.group;
+  if (is_init) thread.id = first.id = kInitId;
   first.job_id = first.session_id = first.id;
 }
 
@@ -182,7 +188,7 @@ void ThreadTable::check_invariants() const {
   std::size_t main_threads = 0;
   PAWL_CHECK(alert_.size() + not_alert_.size() == threads_.size());
   for (const Thread& thread : alert()) {
-    PAWL_CHECK(thread.id > kOutsideId && thread.id < next_id_);
+    PAWL_CHECK(thread.id == kInitId || (thread.id > kOutsideId && thread.id < next_id_));
     PAWL_CHECK((thread.id == thread.group->id) == (thread.tid == thread.group->pid));
     if (thread.id == thread.group->id) ++main_threads;
     if (thread.wait == Wait::Vfork) PAWL_CHECK(thread.new_child_id.has_value());

@@ -207,17 +207,20 @@ struct Thread : Tracee {
   [[noreturn]] void refuse(std::string_view reason) const;
 };
 
+/// In a container, a parent outside has the ID 0.
+int shown_parent_of(const Group& process);
+
 /// Threads and groups keep their addresses until they are removed.
 class ThreadTable {
  public:
   /// The parent of the first process, and the sender of signals from outside. All virtual IDs lie above the
-  /// largest real one, so that they never name a real process.
+  /// largest real one, so that they never name a real process. Only Program::is_init makes an exception.
   static constexpr int kOutsideId = 4'999'999;
   /// The parent of orphans.
   static constexpr int kInitId = 1;
 
   /// `number` is as in ProcessSetup.
-  ThreadTable(pid_t first_process, std::uint32_t number);
+  ThreadTable(pid_t first_process, std::uint32_t number, bool is_init);
 
   /// In the order in which they last ran.
   auto begin() { return threads_.begin(); }
@@ -272,6 +275,8 @@ class ThreadTable {
   /// False if no group has Group::is_killed, or Group::gets_io_signals.
   bool may_have_killed = false;
   bool may_get_io_signals = false;
+  /// The signals that other commands have sent since the last step, each with the ID of its process.
+  std::vector<std::pair<int, siginfo_t>> arrived_signals;
 
  private:
   using ThreadsByTurn = std::map<std::uint64_t, std::list<Thread>::iterator>;

@@ -17,6 +17,7 @@
 #include "sim/programs/cli/property_reader.h"
 #include "sim/programs/cli/start_time.h"
 #include "sim/programs/cli/workload_reader.h"
+#include "sim/programs/containers/shared_mounts.h"
 #include "sim/programs/faults/fault_mix.h"
 #include "sim/programs/host/container_root.h"
 #include "sim/programs/host/file_copies.h"
@@ -135,6 +136,12 @@ std::optional<ContainerRequest> container_of(const proto::Server& server, const 
   if (!server.has_image() && service == nullptr) return std::nullopt;
   ContainerRequest request = service != nullptr ? service->container : ContainerRequest{{server.image()}};
   if (!server.args().empty()) request.arguments.emplace(server.args().begin(), server.args().end());
+  // A mount of the Compose file at the same place comes later, and so replaces this one.
+  for (const std::string& directory : server.directories()) {
+    require_scenario(directory.starts_with('/'),
+                     fmt::format("directories: {:?} is not an absolute path", directory));
+    request.mounts.insert(request.mounts.begin(), {MountRequest::Kind::Volume, directory});
+  }
   return request;
 }
 
@@ -162,11 +169,7 @@ void add_servers(const proto::Server& server, const ComposeService* service, Clu
                   server.command(),
                   files,
                   {static_cast<std::uint16_t>(ready.port()), ready.log(), ready.command()}};
-  if (const auto request = container_of(server, service)) {
-    require_scenario(server.directories().empty(),
-                     "directories: they do not apply to an image, all of whose files are its own");
-    give_container(first, *request, images);
-  }
+  if (const auto request = container_of(server, service)) give_container(first, *request, images);
   for (const std::string& name : server.hosts()) {
     first.name = name;
     ++first.index;
@@ -179,7 +182,7 @@ void add_servers(const proto::Server& server, const ComposeService* service, Clu
     }
     host.peers = peers_of(server);
     for (const std::string& directory : server.directories()) {
-      const std::string complaint = add_directory(directory, host);
+      const std::string complaint = host.container ? "" : add_directory(directory, host);
       require_scenario(complaint.empty(), "directories: " + complaint);
     }
     host.may_crash.assign(server.may_crash().begin(), server.may_crash().end());
@@ -464,9 +467,13 @@ Cluster build_cluster(proto::PlainScenario scenario, const std::filesystem::path
     add_servers(server, service != services.end() ? &*service : nullptr, cluster, images);
     if (service != services.end()) complete_service(*service++, services, cluster);
   }
+  cluster.shared = shared_content_of(services, images);
   cluster.test_templates = find_test_templates(cluster);
+  cluster.drives_itself =
+      !services.empty() && scenario.driver().empty() && !has_tool && cluster.test_templates.empty();
   require_scenario(
-      scenario.driver().empty() ? has_tool || !cluster.test_templates.empty() : !scenario.server().empty(),
+      scenario.driver().empty() ? has_tool || cluster.drives_itself || !cluster.test_templates.empty()
+                                : !scenario.server().empty(),
       "a scenario with real servers needs a server block and a driver block; one of a single command "
       "needs an action without a host, and a check");
   if (has_tool) add_tool(scenario, cluster, images);

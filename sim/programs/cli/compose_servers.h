@@ -22,7 +22,4 @@ std::vector<ComposeService> expand_compose(proto::PlainScenario& scenario);
 void complete_service(const ComposeService& service, const std::vector<ComposeService>& all,
                       Cluster& cluster);
 
-/// The scenario that `init` writes for these files. Throws CannotSimulate.
-std::string scenario_for_compose(const std::vector<std::string>& paths);
-
 }  // namespace pawl::sim::external

@@ -20,7 +20,7 @@
 #include "sim/linux/process.h"
 #include "sim/programs/base/embedded_files.h"
 #include "sim/programs/cli/cluster_reader.h"
-#include "sim/programs/cli/compose_servers.h"
+#include "sim/programs/cli/compose_scenario.h"
 #include "sim/programs/cli/server_guess.h"
 #include "sim/programs/cli/workload_reader.h"
 #include "sim/programs/clients/shipped_clients.h"
@@ -110,7 +110,7 @@ void write_popular_scenario(const std::string& name) {
   print_next_step(std::string(scenario->name()));
 }
 
-void write_compose_scenario(const std::filesystem::path& file) {
+void write_compose_scenario(const std::filesystem::path& file, const std::filesystem::path& scratch) {
   const std::string scenario = file.stem().string() + std::string(kScenarioSuffix);
   refuse_to_overwrite(scenario);
   std::vector<std::string> paths{file};
@@ -118,7 +118,7 @@ void write_compose_scenario(const std::filesystem::path& file) {
   std::filesystem::path overrides = file;
   overrides.replace_extension(".override" + file.extension().string());
   if (std::error_code error; std::filesystem::exists(overrides, error)) paths.push_back(overrides);
-  write_new_files({{scenario, scenario_for_compose(paths)}});
+  write_new_files({{scenario, scenario_for_compose(paths, scratch)}});
   print_next_step(scenario);
 }
 
@@ -306,7 +306,7 @@ Verb init_verb(const std::vector<std::string>& command, std::function<std::files
             kUsage, "give the server's command after `--`, or only a Compose file or the name of one of: " +
                         popular_names()};
       } else if (request->name.ends_with(".yaml") || request->name.ends_with(".yml")) {
-        write_compose_scenario(request->name);
+        write_compose_scenario(request->name, scratch());
       } else {
         write_popular_scenario(request->name);
       }
@@ -316,6 +316,9 @@ Verb init_verb(const std::vector<std::string>& command, std::function<std::files
       return failure.code;
     } catch (const CannotSimulate& error) {
       complain(single_line(error.what()));
+      return kDamaged;
+    } catch (const std::filesystem::filesystem_error& error) {
+      complain(single_line(fmt::format("{}: {}", error.path1().string(), error.code().message())));
       return kDamaged;
     }
   };

@@ -14,13 +14,21 @@ namespace {
 
 constexpr std::string_view kClientsDirectory = "clients/shipped/";
 
-/// What follows `# NAME: ` on a line of the text; empty if there is no such line.
-std::string header_of(std::string_view text, std::string_view name) {
+/// What follows `# NAME: ` on each line of the text that begins so.
+std::vector<std::string> headers_of(std::string_view text, std::string_view name) {
   const std::string start = fmt::format("\n# {}: ", name);
-  const std::size_t at = text.find(start);
-  if (at == std::string_view::npos) return {};
-  text.remove_prefix(at + start.size());
-  return std::string(text.substr(0, text.find('\n')));
+  std::vector<std::string> values;
+  for (std::size_t at = 0; (at = text.find(start)) != std::string_view::npos;) {
+    text.remove_prefix(at + start.size());
+    values.emplace_back(text.substr(0, text.find('\n')));
+  }
+  return values;
+}
+
+/// Empty if there is no such line.
+std::string header_of(std::string_view text, std::string_view name) {
+  const std::vector<std::string> values = headers_of(text, name);
+  return values.empty() ? "" : values.front();
 }
 
 std::vector<std::string> words_in(const std::string& text) {
@@ -56,7 +64,8 @@ std::vector<ShippedClient> shipped_clients() {
                          .workloads = words_in(header_of(file.text, "Workloads")),
                          .port = static_cast<std::uint16_t>(port.empty() ? 0 : std::stoul(port)),
                          .module = needs.substr(0, comma),
-                         .remedy = needs.empty() ? "" : needs.substr(comma + 2)});
+                         .remedy = needs.empty() ? "" : needs.substr(comma + 2),
+                         .logins = headers_of(file.text, "Login")});
   }
   return clients;
 }

@@ -22,6 +22,9 @@ struct ShippedClient {
   /// What it imports beyond Python's own library, and how to get that. Both may be empty.
   std::string module;
   std::string remedy;
+  /// Lists of its arguments for logging in, in which $NAME stands for a variable of the usual image. The best
+  /// one is first.
+  std::vector<std::string> logins;
 };
 
 std::vector<ShippedClient> shipped_clients();

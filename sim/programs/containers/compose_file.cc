@@ -17,6 +17,7 @@
 #include "sim/base/user_files.h"
 #include "sim/linux/base/text.h"
 #include "sim/programs/base/json.h"
+#include "sim/programs/containers/shared_mounts.h"
 
 namespace pawl::sim::external {
 namespace {
@@ -27,18 +28,20 @@ using Condition = ComposeService::Dependency::Condition;
 
 /// They concern building, the engine's bookkeeping, or rights and quotas that the simulator does not enforce.
 constexpr std::array kHarmlessKeys{
-    "annotations",   "attach",          "blkio_config",   "cap_drop",         "cgroup_parent",
-    "cpu_count",     "cpu_percent",     "cpu_period",     "cpu_quota",        "cpu_shares",
-    "cpus",          "cpuset",          "develop",        "env_file",         "expose",
-    "init",          "label_file",      "labels",         "logging",          "mem_limit",
-    "profiles",      "mem_reservation", "mem_swappiness", "memswap_limit",    "pids_limit",
-    "oom_score_adj", "security_opt",    "shm_size",       "oom_kill_disable", "storage_opt"};
+    "annotations",   "attach",       "blkio_config",    "cap_drop",         "cgroup_parent", "cpu_count",
+    "cpu_percent",   "cpu_period",   "cpu_quota",       "cpu_shares",       "cpus",          "cpuset",
+    "develop",       "env_file",     "expose",          "label_file",       "labels",        "logging",
+    "mem_limit",     "profiles",     "mem_reservation", "mem_swappiness",   "memswap_limit", "pids_limit",
+    "oom_score_adj", "security_opt", "shm_size",        "oom_kill_disable", "storage_opt"};
 /// Likewise.
-constexpr std::array kHarmlessCapabilities{"CHOWN",    "DAC_OVERRIDE", "DAC_READ_SEARCH", "FOWNER",  "FSETID",
-                                           "KILL",     "IPC_LOCK",     "SETGID",          "SETPCAP", "SETUID",
-                                           "SYS_NICE", "SYS_RESOURCE", "NET_BIND_SERVICE"};
+constexpr std::array kHarmlessCapabilities{
+    "CHOWN",    "DAC_OVERRIDE", "DAC_READ_SEARCH",  "FOWNER",    "FSETID",
+    "KILL",     "IPC_LOCK",     "SETGID",           "SETPCAP",   "SETUID",
+    "SYS_NICE", "SYS_RESOURCE", "NET_BIND_SERVICE", "SYS_PTRACE"};
 constexpr std::array kHarmlessSysctls{"net.core.somaxconn", "net.ipv4.tcp_syncookies",
                                       "net.ipv4.tcp_max_syn_backlog", "net.ipv4.ip_unprivileged_port_start"};
+/// It stands for the real machine, which no host can reach.
+constexpr const char* kGatewayAddress = "10.0.0.254";
 /// In the order of their numbers.
 constexpr std::array<std::string_view, RLIM_NLIMITS> kLimitNames{
     "cpu",     "fsize", "data",  "stack",      "core",     "rss",  "nproc",  "nofile",
@@ -113,6 +116,14 @@ std::uint32_t number_of(const Json& value, std::uint32_t otherwise = 0) {
                          : static_cast<std::uint32_t>(std::strtoul(text_of(value).c_str(), nullptr, 0));
 }
 
+/// Returns each member that has a value as NAME=VALUE.
+std::vector<std::string> settings_of(const Json& variables) {
+  std::vector<std::string> settings;
+  for (const auto& [name, value] : variables.items())
+    if (!value.is_null()) settings.push_back(name + '=' + text_of(value));
+  return settings;
+}
+
 class ServiceReader {
  public:
   /// `refusals` gets a sentence for each key that cannot be simulated.
@@ -128,6 +139,8 @@ class ServiceReader {
       const auto reader = known.find(key);
       reader != known.end() ? reader->second(value) : refuse(key);
     }
+    if (!fields_.contains("container_name"))
+      service_.container_prefix = fmt::format("{}-{}-", text_of(project_["name"]), service_.name);
     // All keys that name it have been read by now.
     for (auto& [network, names] : service_.networks) names.insert(names.end(), names_.begin(), names_.end());
     return std::move(service_);
@@ -147,37 +160,47 @@ class ServiceReader {
       return std::bind_front(method, this);
     };
     const Reader elsewhere = [](const Json&) {};
-    return {{"image", elsewhere},
-            {"build", elsewhere},
-            {"pull_policy", elsewhere},
-            {"links", elsewhere},
-            {"command", words(container.arguments)},
-            {"entrypoint", words(container.entry_point)},
-            {"group_add", words(container.more_groups)},
-            {"user", text(container.user)},
-            {"working_dir", text(container.directory)},
-            {"stop_signal", text(container.stop_signal)},
-            {"read_only", flag(container.is_read_only)},
-            {"stdin_open", flag(container.has_input)},
-            {"stop_grace_period", [&](const Json& value) { container.stop_time = duration_of(value); }},
-            {"scale", [this](const Json& value) { service_.replica_count = number_of(value); }},
-            {"container_name", [this](const Json& value) { names_.push_back(text_of(value)); }},
-            {"hostname", [&](const Json& value) { names_.push_back(container.hostname = text_of(value)); }},
-            {"secrets", [this](const Json& value) { read_texts("secrets", "/run/secrets/", value); }},
-            {"configs", [this](const Json& value) { read_texts("configs", "/", value); }},
-            {"environment", call(&ServiceReader::read_environment)},
-            {"volumes", call(&ServiceReader::read_volumes)},
-            {"tmpfs", call(&ServiceReader::read_tmpfs)},
-            {"depends_on", call(&ServiceReader::read_dependencies)},
-            {"healthcheck", call(&ServiceReader::read_health_check)},
-            {"restart", call(&ServiceReader::read_restart)},
-            {"deploy", call(&ServiceReader::read_deploy)},
-            {"networks", call(&ServiceReader::read_networks)},
-            {"ports", call(&ServiceReader::read_ports)},
-            {"ulimits", call(&ServiceReader::read_limits)},
-            {"platform", call(&ServiceReader::check_platform)},
-            {"cap_add", call(&ServiceReader::check_capabilities)},
-            {"sysctls", call(&ServiceReader::check_sysctls)}};
+    return {
+        {"image", elsewhere},
+        {"build", elsewhere},
+        {"pull_policy", elsewhere},
+        {"links", elsewhere},
+        {"command", words(container.arguments)},
+        {"entrypoint", words(container.entry_point)},
+        {"group_add", words(container.more_groups)},
+        {"user", text(container.user)},
+        {"working_dir", text(container.directory)},
+        {"stop_signal", text(container.stop_signal)},
+        {"read_only", flag(container.is_read_only)},
+        {"stdin_open", flag(container.has_input)},
+        {"stop_grace_period", [&](const Json& value) { container.stop_time = duration_of(value); }},
+        {"scale", [this](const Json& value) { service_.replica_count = number_of(value); }},
+        {"container_name", [this](const Json& value) { names_.push_back(text_of(value)); }},
+        {"hostname", [&](const Json& value) { names_.push_back(container.names.hostname = text_of(value)); }},
+        {"domainname", text(container.names.domain)},
+        {"dns", words(container.names.name_servers)},
+        {"dns_search", words(container.names.search_domains)},
+        {"dns_opt", words(container.names.resolver_options)},
+        {"extra_hosts", call(&ServiceReader::read_extra_hosts)},
+        {"tty", call(&ServiceReader::read_terminal)},
+        {"init", flag(container.has_init)},
+        {"post_start", [&](const Json& value) { container.post_start = hooks_of("post_start", value); }},
+        {"pre_stop", [&](const Json& value) { container.pre_stop = hooks_of("pre_stop", value); }},
+        {"secrets", [this](const Json& value) { read_texts("secrets", "/run/secrets/", value); }},
+        {"configs", [this](const Json& value) { read_texts("configs", "/", value); }},
+        {"environment", call(&ServiceReader::read_environment)},
+        {"volumes", call(&ServiceReader::read_volumes)},
+        {"tmpfs", call(&ServiceReader::read_tmpfs)},
+        {"depends_on", call(&ServiceReader::read_dependencies)},
+        {"healthcheck", call(&ServiceReader::read_health_check)},
+        {"restart", call(&ServiceReader::read_restart)},
+        {"deploy", call(&ServiceReader::read_deploy)},
+        {"networks", call(&ServiceReader::read_networks)},
+        {"ports", call(&ServiceReader::read_ports)},
+        {"ulimits", call(&ServiceReader::read_limits)},
+        {"platform", call(&ServiceReader::check_platform)},
+        {"cap_add", call(&ServiceReader::check_capabilities)},
+        {"sysctls", call(&ServiceReader::check_sysctls)}};
   }
 
   void refuse(const std::string& key, const std::string& detail = "") {
@@ -203,8 +226,7 @@ class ServiceReader {
   }
 
   void read_environment(const Json& variables) {
-    for (const auto& [name, value] : variables.items())
-      if (!value.is_null()) service_.container.environment.push_back(name + '=' + text_of(value));
+    std::ranges::copy(settings_of(variables), std::back_inserter(service_.container.environment));
   }
 
   void read_volumes(const Json& volumes) {
@@ -286,12 +308,43 @@ class ServiceReader {
     }
   }
 
-  /// The simulator asks at its own pace, and only while it waits for the service.
   void read_health_check(const Json& check) {
+    ContainerRequest& container = service_.container;
     if (member(check, "disable") == true)
-      service_.container.health_test = {"NONE"};
+      container.health_test = {"NONE"};
     else if (check.contains("test"))
-      service_.container.health_test = texts_of(check["test"]);
+      container.health_test = texts_of(check["test"]);
+    container.health_settings = {{"Interval", duration_of(member(check, "interval")).ns},
+                                 {"Timeout", duration_of(member(check, "timeout")).ns},
+                                 {"StartPeriod", duration_of(member(check, "start_period")).ns},
+                                 {"StartInterval", duration_of(member(check, "start_interval")).ns},
+                                 {"Retries", number_of(member(check, "retries"))}};
+  }
+
+  std::vector<HookRequest> hooks_of(const std::string& key, const Json& hooks) {
+    std::vector<HookRequest> all;
+    for (const Json& hook : hooks) {
+      allow_only(key, hook, {"command", "user", "working_dir", "environment", "privileged"});
+      all.push_back({texts_of(member(hook, "command")), hook.value("user", ""), hook.value("working_dir", ""),
+                     settings_of(member(hook, "environment"))});
+      if (all.back().arguments.empty()) refuse(key, "it has no command");
+    }
+    return all;
+  }
+
+  /// Compose writes each as NAME=ADDRESS, and earlier versions as NAME:ADDRESS.
+  void read_extra_hosts(const Json& hosts) {
+    for (const std::string& host : hosts.is_object() ? settings_of(hosts) : texts_of(hosts)) {
+      const std::size_t end = std::min(host.find_first_of("=:"), host.size() - 1);
+      const std::string address = host.substr(end + 1);
+      service_.container.names.extra_hosts.emplace(host.substr(0, end),
+                                                   address == "host-gateway" ? kGatewayAddress : address);
+    }
+  }
+
+  void read_terminal(const Json&) {
+    service_.container.has_input = true;
+    service_.container.environment.insert(service_.container.environment.begin(), "TERM=xterm");
   }
 
   void read_restart(const Json& value) {
@@ -378,19 +431,6 @@ class ServiceReader {
 
 using ServicesByName = std::map<std::string, ComposeService>;
 
-/// A volume lies on the disk of one host.
-void refuse_shared_volumes(const ServicesByName& services, std::vector<std::string>& refusals) {
-  std::map<std::string, std::vector<std::string>> users;
-  for (const auto& [name, service] : services)
-    for (const MountRequest& mount : service.container.mounts)
-      if ((mount.kind == MountRequest::Kind::Volume || mount.kind == MountRequest::Kind::EmptyVolume) &&
-          !mount.source.empty())
-        std::ranges::copy(service.host_names(), std::back_inserter(users[mount.source]));
-  for (const auto& [volume, hosts] : users)
-    if (hosts.size() > 1)
-      refusals.push_back(fmt::format("`volumes` of {} (they share {})", fmt::join(hosts, " and "), volume));
-}
-
 void add_link_names(const Json& project, ServicesByName& services) {
   for (const auto& [name, fields] : project["services"].items()) {
     for (const std::string& link : texts_of(member(fields, "links"))) {
@@ -432,7 +472,6 @@ std::vector<ComposeService> read_compose_files(const std::vector<std::string>& p
   for (const auto& [name, fields] : project["services"].items())
     if (ComposeService service = ServiceReader(project, name, refusals).read(); service.replica_count > 0)
       services.emplace(name, std::move(service));
-  refuse_shared_volumes(services, refusals);
   if (!refusals.empty())
     throw CannotSimulate(fmt::format(
         "compose: the simulator cannot follow {}. Remove that, or reset it in a second Compose file",
@@ -440,6 +479,7 @@ std::vector<ComposeService> read_compose_files(const std::vector<std::string>& p
   add_link_names(project, services);
   std::vector<ComposeService> ordered;
   while (!services.empty()) add_in_start_order(std::string(services.begin()->first), services, ordered);
+  mark_shared_mounts(ordered);
   return ordered;
 }
 

@@ -33,6 +33,8 @@ struct ComposeService {
   std::vector<Dependency> dependencies{};
   /// Its further names, by network.
   std::map<std::string, std::vector<std::string>> networks{};
+  /// Followed by the number of a replica, this is the name of its container. Empty if the file names that.
+  std::string container_prefix{};
   /// The IPv4 addresses that the file gives it.
   std::vector<std::uint32_t> addresses{};
   std::vector<PublishedPort> ports{};

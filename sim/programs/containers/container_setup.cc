@@ -13,6 +13,7 @@
 #include "sim/linux/base/text.h"
 #include "sim/programs/base/json.h"
 #include "sim/programs/containers/image_files.h"
+#include "sim/programs/containers/volume_files.h"
 #include "sim/programs/host/environment.h"
 #include "sim/programs/host/file_copies.h"
 
@@ -23,6 +24,13 @@ namespace fs = std::filesystem;
 using Words = ContainerRequest::Words;
 
 constexpr const char* kDockerSearchPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+constexpr rlim_t kDockerDescriptors = 1U << 20U;
+/// These keep the sums of times within range.
+constexpr Duration kHealthTimeMax = seconds(3'600);
+constexpr std::int64_t kHealthRetriesMax = 10'000;
+/// A health check with many retries would take much CPU time to fail.
+constexpr Duration kHealthWaitMax = seconds(300);
 
 int signal_named(std::string name) {
   if (name.starts_with("SIG")) name.erase(0, 3);
@@ -35,17 +43,54 @@ int signal_named(std::string name) {
   throw CannotSimulate(fmt::format("there is no stop signal {:?}", name));
 }
 
+Json configuration_of(const Image& image) {
+  return member(parse_object(image.configuration).value_or(Json()), "config");
+}
+
 std::string text_or(const std::string& own, const Json& of_image) {
   return !own.empty() ? own : of_image.is_string() ? of_image.get<std::string>() : "";
 }
 
 /// Returns the text by which the HostSetup names it.
-std::string add_direct_command(Container& container, const Words& words) {
+std::string add_direct_command(Container& container, DirectCommand command) {
   Words quoted;
-  std::ranges::transform(words, std::back_inserter(quoted), shell_word);
+  std::ranges::transform(command.arguments, std::back_inserter(quoted), shell_word);
   std::string text = fmt::format("{}", fmt::join(quoted, " "));
-  container.direct_commands[text] = words;
+  // Two hooks may differ only in their users.
+  while (container.direct_commands.contains(text)) text += ' ';
+  container.direct_commands[text] = std::move(command);
   return text;
+}
+
+Words add_hooks(Container& container, const std::vector<HookRequest>& hooks) {
+  Words texts;
+  for (const HookRequest& hook : hooks) {
+    DirectCommand command{hook.arguments, std::nullopt, hook.directory, hook.environment};
+    if (!hook.user.empty()) command.user = user_in_image(*container.image, hook.user, {}).credentials;
+    texts.push_back(add_direct_command(container, std::move(command)));
+  }
+  return texts;
+}
+
+/// As in Docker, 0 stands for the image's value, and there for the default.
+HealthTimes health_times(const ContainerRequest& request, const Json& configuration) {
+  const auto value_of = [&](const char* name, std::int64_t usual) {
+    if (const auto own = request.health_settings.find(name);
+        own != request.health_settings.end() && own->second > 0)
+      return own->second;
+    const std::int64_t of_image = integer_of(member(member(configuration, "Healthcheck"), name)).value_or(0);
+    return of_image > 0 ? of_image : usual;
+  };
+  const auto time_of = [&](const char* name, Duration usual) {
+    return std::min(nanoseconds(value_of(name, usual.ns)), kHealthTimeMax);
+  };
+  const HealthTimes usual;
+  return {
+      .interval = time_of("Interval", usual.interval),
+      .timeout = time_of("Timeout", usual.timeout),
+      .start_period = time_of("StartPeriod", usual.start_period),
+      .start_interval = time_of("StartInterval", usual.start_interval),
+      .retries = static_cast<std::uint32_t>(std::min(value_of("Retries", usual.retries), kHealthRetriesMax))};
 }
 
 Words entry_command(const ContainerRequest& request, const Json& configuration) {
@@ -71,27 +116,11 @@ Words health_command(const ContainerRequest& request, const Json& configuration)
   return shell;
 }
 
-/// By their resolved places, so that each comes after those that hold it.
-std::map<std::string, MountRequest> mounts_by_place(const Image& image, const ContainerRequest& request,
-                                                    const Json& configuration) {
-  std::vector<MountRequest> all{{MountRequest::Kind::Memory, kMemoryMount}};
-  for (const auto& volume : member(configuration, "Volumes").items())
-    all.push_back({MountRequest::Kind::Volume, volume.key()});
-  all.insert(all.end(), request.mounts.begin(), request.mounts.end());
-  std::map<std::string, MountRequest> mounts;
-  for (MountRequest& mount : all) {
-    mount.place = resolve_in_image(image, mount.place);
-    if (mount.place == "/" || lies_in(mount.place, "/proc") || lies_in(mount.place, "/sys") ||
-        (lies_in(mount.place, "/dev") && !lies_in(mount.place, kMemoryMount)))
-      throw CannotSimulate(fmt::format("nothing can be mounted at {}", mount.place));
-    mounts.insert_or_assign(mount.place, mount);
-  }
-  return mounts;
-}
-
 /// The first is that at the place itself.
 std::vector<CopiedFile> content_of_mount(const Image& image, const MountRequest& mount) {
   const std::string name = mount.place.substr(1);
+  if (!mount.shared_path.empty())
+    return {{name, mount.is_file() ? std::optional<std::string>("") : std::nullopt, 0755}};
   std::vector<CopiedFile> files;
   if (mount.kind == MountRequest::Kind::Volume) files = files_in_image(image, mount.place);
   if (mount.kind == MountRequest::Kind::Text)
@@ -103,34 +132,9 @@ std::vector<CopiedFile> content_of_mount(const Image& image, const MountRequest&
   return files;
 }
 
-/// The first disk of a container has each mount at its place. Those in memory are only mount points there.
-class VolumeFiles {
- public:
-  void add(const std::string& place, std::vector<CopiedFile> content) {
-    const std::string name = place.substr(1);
-    for (fs::path parent = fs::path(name).parent_path(); !parent.empty(); parent = parent.parent_path()) {
-      const CopiedFile& above =
-          files_.try_emplace(parent, CopiedFile{parent, std::nullopt, 0755}).first->second;
-      if (above.content || !above.link_target.empty())
-        throw CannotSimulate(
-            fmt::format("nothing can be mounted at {}, because /{} is no directory", place, above.name));
-    }
-    std::erase_if(files_, [&](const auto& each) { return lies_in(each.first, name); });
-    for (CopiedFile& file : content) files_.emplace(file.name, std::move(file));
-  }
-
-  std::shared_ptr<const std::vector<CopiedFile>> take() {
-    std::vector<CopiedFile> files;
-    files.reserve(files_.size());
-    for (auto& [name, file] : files_) files.push_back(std::move(file));
-    return std::make_shared<const std::vector<CopiedFile>>(std::move(files));
-  }
-
- private:
-  std::map<std::string, CopiedFile> files_;
-};
-
-void add_mounts(HostSetup& host, Container& container, std::map<std::string, MountRequest> mounts) {
+/// The first disk of a container has each mount at its place. Those in memory and the shared ones are only
+/// mount points there.
+void add_mounts(HostSetup& host, Container& container, MountsByPlace mounts) {
   const Image& image = *container.image;
   const std::string own_place = resolve_in_image(image, kBlockFilesMount);
   const bool has_own_files = host.files && !host.files->empty();
@@ -151,20 +155,38 @@ void add_mounts(HostSetup& host, Container& container, std::map<std::string, Mou
       content.push_back(std::move(file));
     }
     volumes.add(place, std::move(content));
-    const bool is_in_memory = mount.kind == MountRequest::Kind::Memory;
-    container.settings.mounts.push_back(
-        {place, is_in_memory ? ContainerMount::Kind::Memory : ContainerMount::Kind::Disk, mount.is_read_only,
-         is_file});
+    using Kind = ContainerMount::Kind;
+    const Kind kind = mount.kind == MountRequest::Kind::Memory ? Kind::Memory
+                      : mount.shared_path.empty()              ? Kind::Disk
+                                                               : Kind::Shared;
+    container.settings.mounts.push_back({place, kind, mount.is_read_only, is_file, mount.shared_path});
   }
   host.files = volumes.take();
 }
 
 }  // namespace
 
+MountsByPlace mounts_by_place(const Image& image, const ContainerRequest& request) {
+  const Json configuration = configuration_of(image);
+  std::vector<MountRequest> all{{MountRequest::Kind::Memory, kMemoryMount}};
+  for (const auto& volume : member(configuration, "Volumes").items())
+    all.push_back({MountRequest::Kind::Volume, volume.key()});
+  all.insert(all.end(), request.mounts.begin(), request.mounts.end());
+  MountsByPlace mounts;
+  for (MountRequest& mount : all) {
+    mount.place = resolve_in_image(image, mount.place);
+    if (mount.place == "/" || lies_in(mount.place, "/proc") || lies_in(mount.place, "/sys") ||
+        (lies_in(mount.place, "/dev") && !lies_in(mount.place, kMemoryMount)))
+      throw CannotSimulate(fmt::format("nothing can be mounted at {}", mount.place));
+    mounts.insert_or_assign(mount.place, mount);
+  }
+  return mounts;
+}
+
 void give_container(HostSetup& host, const ContainerRequest& request, ImageStore& images) {
   Container container{images.find(request.image)};
   const Image& image = *container.image;
-  const Json configuration = member(parse_object(image.configuration).value_or(Json()), "config");
+  const Json configuration = configuration_of(image);
   const ImageUser user =
       user_in_image(image, text_or(request.user, member(configuration, "User")), request.more_groups);
   container.settings = {.is_read_only = request.is_read_only,
@@ -176,7 +198,9 @@ void give_container(HostSetup& host, const ContainerRequest& request, ImageStore
   if (lies_in(container.directory, "/proc") || lies_in(container.directory, "/dev"))
     throw CannotSimulate(fmt::format("the working directory cannot be {}", container.directory));
   container.script_directory = container.directory;
-  container.hostname = request.hostname;
+  container.settings.limits.try_emplace(RLIMIT_NOFILE, rlimit{kDockerDescriptors, kDockerDescriptors});
+  container.names = request.names;
+  container.has_init = request.has_init;
   container.environment = {kDockerSearchPath, "HOME=" + user.home};
   container.environment.insert(container.environment.end(), kRuntimeVariables.begin(),
                                kRuntimeVariables.end());
@@ -187,11 +211,17 @@ void give_container(HostSetup& host, const ContainerRequest& request, ImageStore
     container.stop_signal = signal_named(signal);
   container.stop_time = request.stop_time.value_or(container.stop_time);
   if (host.command.empty())
-    host.command = add_direct_command(container, entry_command(request, configuration));
+    host.command = add_direct_command(container, {entry_command(request, configuration)});
   const Words health = health_command(request, configuration);
-  if (host.role == HostSetup::Role::Server && !host.ready.is_set() && !health.empty())
-    host.ready.command = add_direct_command(container, health);
-  add_mounts(host, container, mounts_by_place(image, request, configuration));
+  if (host.role == HostSetup::Role::Server && !host.ready.is_set() && !health.empty()) {
+    host.ready.command = add_direct_command(container, {health});
+    const HealthTimes times = host.ready.health.emplace(health_times(request, configuration));
+    host.health_time = times.start_period + times.interval + times.timeout +
+                       std::min(times.interval * (times.retries - 1), kHealthWaitMax);
+  }
+  container.post_start = add_hooks(container, request.post_start);
+  container.pre_stop = add_hooks(container, request.pre_stop);
+  add_mounts(host, container, mounts_by_place(image, request));
   host.container = std::make_shared<const Container>(std::move(container));
 }
 

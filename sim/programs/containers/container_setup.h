@@ -1,6 +1,8 @@
 #pragma once
 // Joins what a Compose service or a block of a scenario asks for with what its image says, by Docker's rules.
 
+#include <filesystem>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,6 +33,24 @@ struct MountRequest {
   /// Of Kind::Text.
   std::uint32_t mode = 0444;
   FileOwner owner{};
+  /// Not empty if several hosts use its source. See ContainerMount::shared_path.
+  std::string shared_path{};
+
+  bool is_file() const {
+    return kind == Kind::Text || (kind == Kind::Bind && std::filesystem::is_regular_file(source));
+  }
+};
+
+/// The times of a health check, by the names that an image gives them, such as StartPeriod. Durations are in
+/// nanoseconds.
+using HealthSettings = std::map<std::string, std::int64_t>;
+
+/// A command of `post_start` or `pre_stop`. What is empty is as in its container.
+struct HookRequest {
+  std::vector<std::string> arguments;
+  std::string user{};
+  std::string directory{};
+  std::vector<std::string> environment{};
 };
 
 /// What is absent or empty is left to the image.
@@ -41,18 +61,28 @@ struct ContainerRequest {
   std::optional<Words> arguments{};
   /// As in HEALTHCHECK: NONE, or CMD or CMD-SHELL and the command.
   std::optional<Words> health_test{};
+  HealthSettings health_settings{};
+  std::vector<HookRequest> post_start{};
+  std::vector<HookRequest> pre_stop{};
   Words environment{};
   std::string user{};
   Words more_groups{};
   std::string directory{};
-  std::string hostname{};
+  ContainerNames names{};
   std::string stop_signal{};
   std::optional<Duration> stop_time{};
   std::vector<MountRequest> mounts{};
   bool is_read_only = false;
   bool has_input = false;
+  bool has_init = false;
   std::map<int, rlimit> limits{};
 };
+
+/// The key is the resolved place, so each mount comes after those that contain it.
+using MountsByPlace = std::map<std::string, MountRequest>;
+
+/// Returns the mounts of the request and those of the image. Throws CannotSimulate.
+MountsByPlace mounts_by_place(const Image& image, const ContainerRequest& request);
 
 /// Gives the host its container, and moves its files to where the container finds them. A host without a
 /// command or a sign of readiness gets the image's. Throws CannotSimulate.

@@ -163,14 +163,7 @@ std::string ImageStore::record() const {
 
 std::string ImageStore::locate(const ImageRequest& request) {
   const std::string& name = request.name;
-  if (name.starts_with('/')) {
-    if (const auto digest = from_archive(name, "")) return *digest;
-    throw CannotSimulate(
-        fmt::format("{} is no OCI layout or archive of `docker save` with exactly one image: {}; list one "
-                    "with several under "
-                    "`images`, and name the image",
-                    name, last_error_));
-  }
+  if (name.starts_with('/')) return only_image_of(name);
   if (name.empty() || name.starts_with('-'))
     throw CannotSimulate(fmt::format("{:?} is no name of an image", name));
   for (const std::string& path : archives_)
@@ -185,16 +178,40 @@ std::string ImageStore::locate(const ImageRequest& request) {
 }
 
 std::optional<std::string> ImageStore::from_archive(const std::string& path, const std::string& name) {
-  std::vector<std::string> references{""};
-  if (!name.empty()) references = {':' + name};
-  if (!name.empty() && !name.substr(name.rfind('/') + 1).contains(':'))
-    references.push_back(':' + name + ":latest");
-  const auto transports =
-      fs::is_directory(path) ? std::vector{"oci:"} : std::vector{"docker-archive:", "oci-archive:"};
-  for (const char* const transport : transports)
-    for (const std::string& reference : references)
-      if (auto digest = import(fmt::format("{}{}{}", transport, path, reference))) return digest;
+  if (!listed_.contains(path)) listed_[path] = list_archive(path);
+  for (const ArchivedImage& image : listed_[path])
+    if (image.has_name(name)) return import_archived(image, path);
   return std::nullopt;
+}
+
+std::string ImageStore::only_image_of(const std::string& path) {
+  const std::vector<ArchivedImage> images = list_archive(path);
+  if (images.size() > 1)
+    throw CannotSimulate(
+        fmt::format("{} has several images; list it under `images`, and name the image", path));
+  return import_archived(images.front(), path);
+}
+
+/// Debian's skopeo cannot read a compressed archive of `docker save`.
+std::string ImageStore::uncompressed(const std::string& path) {
+  std::string start(2, '\0');
+  if (!std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start)) || start != "\x1f\x8b")
+    return path;
+  if (!work_) work_ = std::make_unique<LockedDirectory>(cache_);
+  const fs::path copy = work_->path() / sha256_of(path);
+  if (!fs::exists(copy))
+    require_success_of(run_image_tool({"sh", "-c", R"(exec gzip -dc "$0" > "$1")", path, copy}),
+                       "read " + path);
+  return copy;
+}
+
+std::string ImageStore::import_archived(const ArchivedImage& image, const std::string& path) {
+  if (!image.reference)
+    throw CannotSimulate(fmt::format("{} has several images with one tag; save {} in an archive of its own",
+                                     path, fmt::join(image.names, ", ")));
+  const auto digest = import(image.transport + uncompressed(path) + *image.reference);
+  if (!digest) throw CannotSimulate(fmt::format("cannot read {}: {}", path, last_error_));
+  return *digest;
 }
 
 std::optional<std::string> ImageStore::from_engine(const std::string& name) {
@@ -207,9 +224,8 @@ std::optional<std::string> ImageStore::from_engine(const std::string& name) {
     fmt::print(stderr, "saving {} from {}\n", name, engine);
     require_success_of(run_until_signal({engine, "save", "-o", archive, name}).value_or(ToolOutput{}),
                        "save " + name);
-    auto digest = from_archive(archive, "");
-    if (!digest) throw CannotSimulate(fmt::format("cannot read {} from {}: {}", name, engine, last_error_));
-    remember(id->output, *digest);
+    std::string digest = only_image_of(archive);
+    remember(id->output, digest);
     return digest;
   }
   return std::nullopt;
@@ -228,7 +244,7 @@ std::optional<std::string> ImageStore::from_record(const std::string& name) {
 std::string ImageStore::from_registry(const std::string& name) {
   if (const auto digest = remembered(name)) return *digest;
   fmt::print(stderr, "looking for {} in its registry\n", name);
-  const auto digest = import("docker://" + name);
+  const auto digest = import("docker://" + name_in_registry(name));
   if (!digest)
     throw CannotSimulate(
         fmt::format("the image {} is not in the scenario's `images`, in a store of Docker or Podman, or in "

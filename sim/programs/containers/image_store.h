@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/linux/disk/scratch_space.h"
+#include "sim/programs/containers/image_archives.h"
 #include "sim/programs/host/container.h"
 
 namespace pawl::sim::external {
@@ -34,21 +36,28 @@ class ImageStore {
  private:
   // Each of these returns the digest of an image that is in the cache.
   std::string locate(const ImageRequest& request);
-  /// `name` is empty for the only image there.
   std::optional<std::string> from_archive(const std::string& path, const std::string& name);
+  std::string only_image_of(const std::string& path);
+  std::string import_archived(const ArchivedImage& image, const std::string& path);
   std::optional<std::string> from_engine(const std::string& name);
   std::optional<std::string> from_record(const std::string& name);
   std::string from_registry(const std::string& name);
+  /// Returns the path of a copy if the archive is gzipped.
+  std::string uncompressed(const std::string& path);
   /// `source` is as skopeo takes it.
   std::optional<std::string> import(const std::string& source);
   std::optional<std::string> remembered(const std::string& key) const;
   void remember(const std::string& key, const std::string& digest) const;
 
   std::vector<std::string> archives_;
+  /// The images of those that have been opened.
+  std::map<std::string, std::vector<ArchivedImage>> listed_;
   /// By name, the start of a digest.
   std::map<std::string, std::string> recorded_;
   std::filesystem::path cache_;
   std::map<std::string, std::shared_ptr<const Image>> found_;
+  /// This is null until it is needed for such copies.
+  std::unique_ptr<LockedDirectory> work_;
   /// Of the last import() that found no image.
   std::string last_error_;
 };

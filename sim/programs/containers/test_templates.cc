@@ -22,12 +22,19 @@ constexpr std::array kCommandPrefixes{"first_",   "parallel_driver_", "serial_dr
                                       "anytime_", "eventually_",      "finally_"};
 
 /// The names in a directory as the host sees it, which may come from a mount. `path` is resolved.
-std::set<std::string> names_in(const HostSetup& host, const std::string& path) {
+std::set<std::string> names_in(const HostSetup& host, const SharedContent& shared, const std::string& path) {
   const Container& container = *host.container;
   std::set<std::string> names;
   for (const CopiedFile& file : *host.files)
     if (const fs::path copy = '/' + file.name; copy.parent_path() == path) names.insert(copy.filename());
   const auto hides_it = [&](const ContainerMount& mount) { return lies_in(path, mount.place); };
+  for (const ContainerMount& mount : container.settings.mounts) {
+    if (mount.kind != ContainerMount::Kind::Shared || !hides_it(mount)) continue;
+    for (const CopiedFile& file : *shared.files)
+      if (const fs::path copy = '/' + file.name;
+          copy.parent_path() == mount.shared_path + path.substr(mount.place.size()))
+        names.insert(copy.filename());
+  }
   std::error_code error;
   if (std::ranges::none_of(container.settings.mounts, hides_it))
     for (const fs::directory_entry& entry : fs::directory_iterator(container.image->root + path, error))
@@ -35,20 +42,21 @@ std::set<std::string> names_in(const HostSetup& host, const std::string& path) {
   return names;
 }
 
-void add_test_commands(HostSetup& host, std::uint32_t index, std::map<std::string, TestTemplate>& templates) {
+void add_test_commands(HostSetup& host, const SharedContent& shared, std::uint32_t index,
+                       std::map<std::string, TestTemplate>& templates) {
   Container container = *host.container;
   for (const std::string& directory :
-       names_in(host, resolve_in_image(*container.image, kTemplatesDirectory))) {
+       names_in(host, shared, resolve_in_image(*container.image, kTemplatesDirectory))) {
     if (directory.starts_with("helper_")) continue;
     const std::string place = fmt::format("{}/{}", kTemplatesDirectory, directory);
-    for (const std::string& file : names_in(host, resolve_in_image(*container.image, place))) {
+    for (const std::string& file : names_in(host, shared, resolve_in_image(*container.image, place))) {
       const auto prefix =
           std::ranges::find_if(kCommandPrefixes, [&](const char* each) { return file.starts_with(each); });
       if (prefix == kCommandPrefixes.end()) continue;
       const std::string path = fmt::format("{}/{}", place, file);
       templates[directory].push_back({static_cast<TestCommand::Kind>(prefix - kCommandPrefixes.begin()),
                                       index, path, fmt::format("{}/{}", directory, file)});
-      container.direct_commands[path] = {path};
+      container.direct_commands[path] = {{path}};
       host.has_test_commands = true;
     }
   }
@@ -61,17 +69,10 @@ std::vector<TestTemplate> find_test_templates(HostSet& cluster) {
   std::map<std::string, TestTemplate> by_name;
   for (std::uint32_t i = 0; i < cluster.server_count; ++i)
     if (HostSetup& host = cluster.hosts[i]; host.container && !host.service.is_one_shot)
-      add_test_commands(host, i, by_name);
+      add_test_commands(host, cluster.shared, i, by_name);
   std::vector<TestTemplate> templates;
-  for (auto& [name, commands] : by_name) {
-    const auto is_load = [](const TestCommand& each) {
-      return each.is_driver() || each.kind == TestCommand::Kind::Anytime;
-    };
-    if (std::ranges::none_of(commands, is_load))
-      throw CannotSimulate(
-          fmt::format("the test template {} has neither a driver nor an anytime command", name));
-    templates.push_back(std::move(commands));
-  }
+  templates.reserve(by_name.size());
+  for (auto& [name, commands] : by_name) templates.push_back(std::move(commands));
   return templates;
 }
 

@@ -25,6 +25,7 @@ struct TestCommand {
   /// TEMPLATE/FILE.
   std::string name;
 
+  std::string property() const { return name + " exits with 0"; }
   bool is_driver() const {
     return kind == Kind::ParallelDriver || kind == Kind::SerialDriver || kind == Kind::SingletonDriver;
   }
@@ -33,7 +34,7 @@ struct TestCommand {
 /// Directories of one name on several hosts form one template.
 using TestTemplate = std::vector<TestCommand>;
 
-/// Also adds each to the direct commands of its host. Throws CannotSimulate for a template that cannot run.
+/// Also adds each to the direct commands of its host.
 std::vector<TestTemplate> find_test_templates(HostSet& cluster);
 
 }  // namespace pawl::sim::external

@@ -91,9 +91,17 @@ bool FaultScheduler::is_named_as_spared(std::uint32_t server) const {
 }
 
 bool FaultScheduler::delays_faults() const {
-  if (!last_fault_) return false;
+  if (is_quiet() || !last_fault_) return is_quiet();
   return parts_.style.kind == RunStyle::Kind::Outage ||
          (parts_.style.is_paced && parts_.service.is_recovering(*last_fault_, now()));
+}
+
+void FaultScheduler::keep_quiet(Duration time) {
+  quiet_until_ = std::max(quiet_until_, now() + time);
+  if (!is_quiet()) return;
+  has_news_ = true;
+  sites_end_ = std::min(sites_end_, now());
+  if (heal_) heal_();
 }
 
 void FaultScheduler::on_fault(const Occurrence& fault) {
@@ -184,6 +192,21 @@ bool FaultScheduler::has_plans() const {
     if (std::holds_alternative<Moment>(fault.trigger))
       return !parts_.cluster.hosts[fault.target.hosts.front()].is_tool;
     return !std::holds_alternative<GivenVisit>(fault.trigger);
+  });
+}
+
+bool FaultScheduler::plans_power_cuts(std::uint32_t server) const {
+  return std::ranges::any_of(faults_, [&](const Fault& fault) {
+    const auto* const timed = std::get_if<FaultKind>(&fault.kind);
+    const auto* const at_site = std::get_if<SiteFaultKind>(&fault.kind);
+    const bool cuts_power =
+        (timed != nullptr && (*timed == FaultKind::Crash || *timed == FaultKind::CrashAll ||
+                              *timed == FaultKind::CrashLoop || *timed == FaultKind::KillLeader)) ||
+        (at_site != nullptr &&
+         (*at_site == SiteFaultKind::Crash || *at_site == SiteFaultKind::CrashKeepSome));
+    const std::vector<std::uint32_t>& named = fault.target.hosts;
+    return cuts_power &&
+           (named.empty() ? !spares(HostId{server + 1U}) : std::ranges::count(named, server) > 0);
   });
 }
 

@@ -75,6 +75,8 @@ class FaultScheduler final : public FaultGuide {
   bool spares(HostId host) const override;
   bool delays_faults() const override;
   bool needs_both_directions_cut() const override { return !parts_.cluster.nodes; }
+  bool is_quiet() const override { return now() < quiet_until_; }
+  void set_healer(std::function<void()> heal) override { heal_ = std::move(heal); }
   void on_fault(const Occurrence& fault) override;
 
   // The hosts ask these at their sites. `is_of_action` says that the command of an action is running.
@@ -84,6 +86,10 @@ class FaultScheduler final : public FaultGuide {
   std::optional<SiteHit> visit(std::uint32_t host, bool is_of_action, const RequestVisit& request);
   /// A timer has ended the programs of this host.
   void on_kill(std::uint32_t host);
+
+  /// A program asks for this time without faults. Those that stand end now, and all hosts must take a step.
+  void keep_quiet(Duration time);
+  bool take_news() { return std::exchange(has_news_, false); }
 
   // The hosts ask these for their actions.
   /// Returns null if the host has no action left.
@@ -125,6 +131,8 @@ class FaultScheduler final : public FaultGuide {
   std::string kills_by_site() const;
   /// Whether the run was meant to have a fault that a timer, a drawn site or an action on a server brings.
   bool has_plans() const;
+  /// Whether the run was meant to be able to cut the power of this server.
+  bool plans_power_cuts(std::uint32_t server) const;
   /// Adds the faults that were planned, and those that had nothing to strike.
   void add_counts(std::vector<Count>& counts) const;
 
@@ -156,6 +164,10 @@ class FaultScheduler final : public FaultGuide {
   std::optional<SimTime> last_fault_;
   SimTime sites_end_;
   SimTime actions_end_;
+  SimTime quiet_until_;
+  /// This is empty if the world has no faults.
+  std::function<void()> heal_;
+  bool has_news_ = false;
   std::uint64_t timed_count_ = 0;
   std::optional<std::uint64_t> stand_in_turn_;
   SiteTable sites_;

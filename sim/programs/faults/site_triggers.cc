@@ -143,7 +143,7 @@ bool FaultScheduler::may_strike(const Fault& fault, std::uint32_t host, FaultSit
                                 const RequestVisit* request) const {
   const auto* const drawn = std::get_if<DrawnSite>(&fault.trigger);
   if (drawn == nullptr || drawn->is_at_requests != (request != nullptr)) return false;
-  if (phase_ == Phase::Recovering || (parts_.style.is_synced && now() < begin_)) return false;
+  if (phase_ == Phase::Recovering || is_quiet() || (parts_.style.is_synced && now() < begin_)) return false;
   // After a fault at a request of `setup`, nothing but the readiness of the servers could be judged.
   if (phase_ == Phase::Setup && request != nullptr) return false;
   const std::vector<std::uint32_t>& named = fault.target.hosts;

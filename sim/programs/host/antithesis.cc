@@ -118,6 +118,8 @@ std::expected<AntithesisLine, std::string> parse_antithesis_line(std::string_vie
     if (value.contains("antithesis_assert")) return read_assertion(value.at("antithesis_assert"));
     AntithesisLine result;
     result.is_setup_complete = value.contains("antithesis_setup");
+    if (value.contains("pawl_stop_faults"))
+      result.quiet_seconds = value.at("pawl_stop_faults").get<std::uint32_t>();
     return result;
   } catch (const Parsed::exception&) {
     return std::unexpected("is not JSON, or is an assertion without message, assert_type or hit");

@@ -1,6 +1,7 @@
 #pragma once
 // The JSON messages that Antithesis' SDKs write, and the library through which they prefer to.
 
+#include <cstdint>
 #include <expected>
 #include <optional>
 #include <string>
@@ -10,6 +11,8 @@
 namespace pawl::sim::external {
 
 inline constexpr const char* kVoidstarPath = "/usr/lib/libvoidstar.so";
+/// In a container, the same file is here as the program that asks for a time without faults.
+inline constexpr const char* kStopFaultsPath = "/.pawl-stop-faults";
 /// The content of the library; see voidstar.c.
 std::string_view voidstar_library();
 
@@ -24,6 +27,8 @@ std::vector<std::string> take_messages(std::string& buffer);
 struct AntithesisLine {
   /// The program says that it is ready.
   bool is_setup_complete = false;
+  /// It asks for so many seconds without faults.
+  std::optional<std::uint32_t> quiet_seconds;
   /// It has evaluated an assertion, and not only declared one.
   bool is_hit = false;
   /// Of an assertion.

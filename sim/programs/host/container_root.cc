@@ -64,6 +64,20 @@ void make_directories(const fs::path& path, mode_t mode = 0755) {
   require_file(mkdir(path.c_str(), mode) == 0 && chmod(path.c_str(), mode) == 0, path);
 }
 
+/// The image may have a link or a file of this name.
+void make_real_directory(const fs::path& path) {
+  std::error_code error;
+  if (!fs::is_directory(fs::symlink_status(path, error))) unlink(path.c_str());
+  make_directories(path);
+}
+
+void write_new_file(const fs::path& path, std::string_view content, mode_t mode) {
+  const FileDescriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
+  require_file(file.is_open() && fchmod(file.get(), mode) == 0 &&
+                   write(file.get(), content.data(), content.size()) == std::ssize(content),
+               path);
+}
+
 void make_mount_point(const fs::path& path, bool is_file, mode_t directory_mode = 0755) {
   if (!is_file) return make_directories(path, directory_mode);
   make_directories(path.parent_path());
@@ -82,24 +96,43 @@ void enter_user_namespace(const fs::path& scratch) {
   write_setting("/proc/self/uid_map", fmt::format("0 {} 1", user));
   write_setting("/proc/self/gid_map", fmt::format("0 {} 1", group));
   // Some systems grant the namespace, and refuse each mount in it.
-  const ContainerRoot::MemoryDirectory trial(scratch);
+  const MemoryDirectory trial(scratch);
 }
 
-ContainerRoot::MemoryDirectory::MemoryDirectory(const fs::path& scratch) : place_(scratch) {
+MemoryDirectory::MemoryDirectory(const fs::path& scratch) : place_(scratch) {
   enter_own_mount_namespace();
   require_namespace(mount("tmpfs", path().c_str(), "tmpfs", 0, "mode=755") == 0, "mounting a tmpfs");
 }
 
-ContainerRoot::MemoryDirectory::~MemoryDirectory() { umount2(path().c_str(), MNT_DETACH); }
+MemoryDirectory::~MemoryDirectory() { umount2(path().c_str(), MNT_DETACH); }
 
-ContainerRoot::ContainerRoot(const Container& container, const fs::path& scratch)
+SharedRoot::SharedRoot(const SharedContent& content, const fs::path& scratch)
+    : base_(scratch), files_{base_.path(), real_status(base_.path()).st_dev} {
+  for (const CopiedFile& file : *content.files) {
+    const fs::path path = base_.path() / file.name;
+    if (!file.link_target.empty())
+      require_file(symlink(file.link_target.c_str(), path.c_str()) == 0, path);
+    else if (file.content)
+      write_new_file(path, *file.content, file.mode);
+    else
+      make_directories(path, file.mode);
+    struct stat status{};
+    require_file(lstat(path.c_str(), &status) == 0, path);
+    files_.attributes[{status.st_dev, status.st_ino}] = {file.owner, 0};
+  }
+}
+
+ContainerRoot::ContainerRoot(const Container& container, std::shared_ptr<SharedRoot> shared,
+                             const fs::path& scratch)
     : container_(container),
+      shared_(std::move(shared)),
       base_(scratch),
       files_{.image = container.image->root,
              .root = base_.path() / "root",
              .changes = base_.path() / "changes",
              .memory = base_.path() / "memory",
-             .image_owners = &container.image->owners} {
+             .image_owners = &container.image->owners,
+             .shared = shared_ ? &shared_->files() : nullptr} {
   try {
     mount_overlay();
     mount_system_directories();
@@ -136,11 +169,7 @@ void ContainerRoot::mount_overlay() {
 
 void ContainerRoot::mount_system_directories() {
   const fs::path root = files_.root;
-  // The image may have links of these names.
-  for (const char* const name : {"proc", "dev", "etc"}) {
-    if (!fs::is_directory(fs::symlink_status(root / name))) fs::remove(root / name);
-    make_directories(root / name);
-  }
+  for (const char* const name : {"proc", "dev"}) make_real_directory(root / name);
   // The supervisor hands its own descriptors to the programs through /proc.
   bind_mount("/proc", root / "proc");
   const fs::path devices = base_.path() / "dev";
@@ -163,13 +192,12 @@ void ContainerRoot::make_mount_points() {
   make_directories(files_.root + container_.directory);
 }
 
-void ContainerRoot::put_into_etc(const std::string& name, const std::string& content) {
-  const std::string path = fmt::format("{}/etc/{}", files_.root, name);
-  unlink(path.c_str());
-  const FileDescriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
-  require_file(file.is_open() && fchmod(file.get(), 0644) == 0 &&
-                   write(file.get(), content.data(), content.size()) == std::ssize(content),
-               path);
+void ContainerRoot::put_file(const fs::path& path, std::string_view content, mode_t mode) {
+  fs::path real = files_.root;
+  for (const fs::path& part : path.parent_path().relative_path()) make_real_directory(real /= part);
+  real /= path.filename();
+  unlink(real.c_str());
+  write_new_file(real, content, mode);
 }
 
 void ContainerRoot::empty_memory_mounts() {

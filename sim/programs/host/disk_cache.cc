@@ -49,9 +49,9 @@ Json description_of_machine() {
 
 Json description_of_container(const Container& container) {
   const ContainerSettings& settings = container.settings;
-  Json description{container.image->digest, container.environment,    container.script_directory,
-                   container.hostname,      settings.is_read_only,    settings.user.users,
-                   settings.user.groups,    settings.user.more_groups};
+  Json description{container.image->digest,  container.environment,    container.script_directory,
+                   container.names.hostname, settings.is_read_only,    settings.user.users,
+                   settings.user.groups,     settings.user.more_groups};
   for (const ContainerMount& mount : settings.mounts)
     description.push_back({mount.place, mount.kind, mount.is_read_only});
   for (const auto& [resource, limit] : settings.limits)

@@ -24,8 +24,6 @@ constexpr Duration kWallSkew = nanoseconds(137'003);
 constexpr Duration kStepPause = microseconds(50);
 /// Docker's delay grows to a minute, which would use up the time for recovery.
 constexpr Duration kRestartDelayMax = milliseconds(6'400);
-/// After so long a run, the delay starts over.
-constexpr Duration kHealthyRunTime = seconds(10);
 constexpr Duration kRestartAfterFailedSync = milliseconds(200);
 constexpr Duration kReadyCheckInterval = milliseconds(500);
 constexpr Duration kLeaderProbeInterval = seconds(2);
@@ -56,8 +54,8 @@ Host::Host(const Parts& parts, std::uint32_t index, std::uint64_t life, const Di
       record_(parts.record),
       run_(parts.run),
       machine_(parts.cluster, index, life, image,
-               {(*parts.options.spare_directories)[setup_.name], record_.container_root}, parts.choices,
-               parts.options.segment_size),
+               {(*parts.options.spare_directories)[setup_.name], record_.container_root, parts.shared_root},
+               parts.choices, parts.options.segment_size),
       wall_offset_{parts.cluster.wall_offset.ns + kWallSkew.ns * index},
       has_corrupt_files_(!image.corrupt_sectors.empty()) {
   step_.notes = image.describe_corruption();
@@ -128,7 +126,8 @@ void Host::start(const std::string& command, HostMachine::Start how) {
   how.core_prefix = core_prefix(options_, setup_.name);
   machine_.start(Slot::kMain, command, how);
   is_running_ = true;
-  started_at_ = now_;
+  started_at_ = checked_at_ = now_;
+  failed_checks_ = 0;
   next_check_at_ = next_probe_at_ = now_ + kReadyCheckInterval.ns;
 }
 
@@ -147,6 +146,8 @@ bool Host::stop() {
 
 void Host::remove() {
   machine_.remove(Slot::kMain);
+  for (std::size_t slot = Slot::kFirstExecSlot; slot < machine_.slot_count(); ++slot)
+    machine_.remove(static_cast<Slot>(slot));
   is_running_ = is_retiring_ = has_said_ready_ = false;
   standing_ = {};
   set_leading(false);
@@ -159,10 +160,15 @@ void Host::kill_programs(Instant restart_at) {
   has_ended_ = false;
   own_exit_count_ = 0;
   remove();
-  for (int slot = Slot::kSide; slot < Slot::kFirstTestSlot + HostMachine::kTestSlotCount; ++slot)
-    machine_.remove(static_cast<Slot>(slot));
+  machine_.remove(Slot::kSide);
   machine_.abandon_writes();
   restart_at_ = restart_at.ns + kHostUptime.ns;
+}
+
+Host::Exec Host::start_exec(const std::string& command) {
+  const Exec exec{machine_.free_exec_slot(), record_.start_count};
+  machine_.start(exec.slot, command, {.count = exec.start_count});
+  return exec;
 }
 
 void Host::start_beside(const std::string& command, HostMachine::Start how) {
@@ -178,16 +184,35 @@ void Host::start_check(SideJob job, const std::string& command) {
   side_job_ = job;
 }
 
-bool Host::check_readiness() {
+bool Host::check_readiness(bool is_first_start) {
   const ReadySign& sign = setup_.ready;
   if (setup_.service.is_one_shot) return false;
   if (setup_.service.may_be_silent && has_come_up()) return true;
   if (sign.command.empty() || has_said_ready_)
     return has_said_ready_ || (sign.log.empty() && machine_.network().is_listening(sign.port));
-  if (now_ < next_check_at_) return false;
-  start_check(SideJob::ReadinessCheck, sign.command);
-  next_check_at_ = now_ + kCheckTimeout.ns;
+  if (sign.health && is_first_start) {
+    keep_health_pace(*sign.health);
+  } else if (now_ >= next_check_at_) {
+    start_check(SideJob::ReadinessCheck, sign.command);
+    next_check_at_ = now_ + kCheckTimeout.ns;
+  }
   return false;
+}
+
+void Host::keep_health_pace(const HealthTimes& times) {
+  if (machine_.command(Slot::kSide) != nullptr) {
+    if (now_ < checked_at_ + times.timeout.ns) return wake_by(checked_at_ + times.timeout.ns);
+    machine_.remove(Slot::kSide);
+    note("its health check is killed, because it has not ended in time");
+    ProcessOutput killed;
+    killed.exit_code = 128 + SIGKILL;
+    end_readiness_check(killed);
+  }
+  const bool is_starting = checked_at_ < started_at_ + times.start_period.ns;
+  const std::int64_t due = checked_at_ + (is_starting ? times.start_interval : times.interval).ns;
+  if (now_ < due) return wake_by(due);
+  start_check(SideJob::ReadinessCheck, setup_.ready.command);
+  checked_at_ = now_;
 }
 
 bool Host::has_come_up() {
@@ -196,6 +221,10 @@ bool Host::has_come_up() {
 
 bool Host::end_readiness_check(const ProcessOutput& output) {
   next_check_at_ = now_ + kReadyCheckInterval.ns;
+  const std::optional<HealthTimes>& health = setup_.ready.health;
+  if (health && output.exit_code != 0 && checked_at_ >= started_at_ + health->start_period.ns)
+    ++failed_checks_;
+  checked_at_ = now_;
   return output.exit_code == 0 && is_running_;
 }
 
@@ -336,6 +365,10 @@ void Host::read_assertion(const std::string& line) {
   has_said_ready_ = has_said_ready_ || parsed->is_setup_complete;
   record_.has_completed_setup = record_.has_completed_setup || parsed->is_setup_complete;
   record_.has_asserted = record_.has_asserted || parsed->is_hit;
+  if (parsed->quiet_seconds) {
+    note(fmt::format("asks for {} s without faults", *parsed->quiet_seconds));
+    step_.quiet_time = std::max(step_.quiet_time.value_or(Duration{}), seconds(*parsed->quiet_seconds));
+  }
   if (!parsed->message) return;
   const Obligation property{Obligation::Kind::Property, *parsed->message};
   if (parsed->must_be_reached) run_.add({Observation::Type::Required, property});
@@ -380,7 +413,9 @@ void Host::judge_exit(const ProcessOutput& output) {
     return;
   }
   if (was_terminated()) return;
-  if (setup_.restart_delay && own_exit_count_++ < setup_.service.restarts_max.value_or(UINT32_MAX)) {
+  const bool is_covered = output.exit_code != 0 || !setup_.service.restarts_only_on_failure;
+  if (setup_.restart_delay && is_covered &&
+      own_exit_count_++ < setup_.service.restarts_max.value_or(UINT32_MAX)) {
     count_restart(output);
     const bool keeps_failing = setup_.service.backs_off && now_ < started_at_ + kHealthyRunTime.ns;
     restart_delay_ = std::max(*setup_.restart_delay,

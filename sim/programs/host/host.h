@@ -46,6 +46,8 @@ struct HostStep {
   std::optional<bool> leads;
   /// The server ended, as it may after SIGTERM, a disk error or corruption. Its host is to be restarted.
   bool has_left = false;
+  /// A program has asked for this time without faults.
+  std::optional<Duration> quiet_time;
   /// No program ran.
   bool is_idle = true;
 };
@@ -61,6 +63,8 @@ class Host {
     HostRecord& record;
     RunRecord& run;
     Stream& choices;
+    /// As in HostMachine::Remains.
+    std::shared_ptr<SharedRoot>& shared_root;
   };
   Host(const Parts& parts, std::uint32_t index, std::uint64_t life, const DiskImage& image);
 
@@ -94,13 +98,30 @@ class Host {
   /// SIGKILL, if it still runs.
   void remove();
   void restart_at(std::int64_t time) { restart_at_ = time; }
+  /// Ends the time for which a kill keeps the command down.
+  void end_downtime() {
+    if (own_exit_count_ == 0) restart_at_ = std::min(restart_at_, now_);
+  }
   /// Kills all programs now. The files and the connections stay as they are.
   void kill_programs(Instant restart_at);
 
+  // Hooks and test commands. They live only while the host's own command does, as in a container.
+  struct Exec {
+    Slot slot = Slot::kFirstExecSlot;
+    /// HostRecord::start_count at its start.
+    std::uint32_t start_count = 0;
+  };
+  Exec start_exec(const std::string& command);
+  /// False once it has been killed with the host's own command.
+  bool runs(const Exec& exec) const { return is_running_ && exec.start_count == record_.start_count; }
+
   // The command beside it, in Slot::kSide.
   void start_beside(const std::string& command, HostMachine::Start how);
-  /// Whether the server shows its ReadySign. If that is a command, this starts it from time to time.
-  bool check_readiness();
+  /// Whether the server shows its ReadySign. If that is a command, this starts it from time to time. A health
+  /// check keeps Docker's pace only during the first start, because no other start waits for it.
+  bool check_readiness(bool is_first_start);
+  /// Its health check has failed as often as its `retries` allow.
+  bool is_unhealthy() const { return setup_.ready.health && failed_checks_ >= setup_.ready.health->retries; }
   /// It listens, or has run for kSilentStartTime.
   bool has_come_up();
   /// That command has ended. Returns whether the server is ready.
@@ -137,6 +158,7 @@ class Host {
   enum class SideJob : std::uint8_t { Given, ReadinessCheck, LeaderProbe };
 
   void start_check(SideJob job, const std::string& command);
+  void keep_health_pace(const HealthTimes& times);
   void set_leading(bool leads);
   void read_log(Slot slot, std::span<const std::string> lines);
   /// Of the first of these lines. The others may be quoted with it.
@@ -173,6 +195,10 @@ class Host {
   std::int64_t next_check_at_ = 0;
   /// The same for the command of its LeaderSign.
   std::int64_t next_probe_at_ = 0;
+  /// When the readiness command last began or ended, or else when the server started.
+  std::int64_t checked_at_ = 0;
+  /// The health checks that have failed since the server's start period.
+  std::uint32_t failed_checks_ = 0;
   SideJob side_job_ = SideJob::Given;
   bool is_running_ = false;
   bool is_retiring_ = false;

@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "sim/programs/host/antithesis.h"
 #include "sim/programs/host/environment.h"
+#include "sim/programs/host/host_names.h"
 #include "sim/programs/host/templates.h"
 #include "sim/system/system.h"
 
@@ -23,40 +24,54 @@ constexpr Duration kWriteBackInterval = seconds(30);
 /// Drift moves the wall clock too, but by less than this in most steps.
 constexpr Duration kClockJumpMin = milliseconds(1);
 
-const std::string& own_name(const HostSetup& host) {
-  return host.container && !host.container->hostname.empty() ? host.container->hostname : host.name;
+/// Nothing tells a host when another one changes a shared directory that it watches.
+constexpr Duration kSharedWatchInterval = milliseconds(100);
+
+/// A control group of version 2 without limits.
+std::map<std::string, std::string> control_group_files(const MachineSettings& machine) {
+  const std::string cpus = fmt::format("0-{}\n", machine.cpu_count - 1);
+  return {{"cgroup.controllers", "cpuset cpu io memory pids\n"},
+          {"cpu.max", "max 100000\n"},
+          {"cpu.stat",
+           "usage_usec 0\nuser_usec 0\nsystem_usec 0\nnr_periods 0\nnr_throttled 0\nthrottled_usec 0\n"},
+          {"cpu.weight", "100\n"},
+          {"cpuset.cpus", "\n"},
+          {"cpuset.cpus.effective", cpus},
+          {"cpuset.mems.effective", "0\n"},
+          {"memory.current", "67108864\n"},
+          {"memory.high", "max\n"},
+          {"memory.low", "0\n"},
+          {"memory.max", "max\n"},
+          {"memory.stat", "anon 67108864\nfile 0\nactive_file 0\ninactive_file 0\n"},
+          {"memory.swap.current", "0\n"},
+          {"memory.swap.max", "max\n"},
+          {"pids.current", "1\n"},
+          {"pids.max", "max\n"}};
 }
 
-/// Empty if `host` cannot resolve `other`.
-std::vector<std::string> names_for(const HostSetup& host, const HostSetup& other) {
-  std::vector<std::string> names{other.name};
-  std::ranges::copy(other.aliases, std::back_inserter(names));
-  bool is_visible = other.networks.empty();
-  for (const auto& [network, more] : other.networks) {
-    if (!host.networks.empty() && !host.networks.contains(network)) continue;
-    is_visible = true;
-    for (const std::string& name : more)
-      if (std::ranges::count(names, name) == 0) names.push_back(name);
-  }
-  return is_visible ? names : std::vector<std::string>();
-}
-
-/// The files of /etc that say how names are resolved.
-std::map<std::string, std::string> resolver_files_of(const HostSet& cluster, const HostSetup& host) {
-  std::string hosts = "127.0.0.1 localhost\n";
-  for (std::size_t i = 0; i < cluster.hosts.size(); ++i)
-    if (const std::vector<std::string> names = names_for(host, cluster.hosts[i]); !names.empty())
-      hosts += fmt::format("10.0.0.{} {}\n", i + 1, fmt::join(names, " "));
-  return {{"hosts", hosts},
-          {"hostname", own_name(host) + '\n'},
-          {"resolv.conf", "nameserver 127.0.0.1\n"},
-          {"host.conf", "multi on\n"}};
+std::shared_ptr<ContainerRoot> make_container_root(const HostSet& cluster, const HostSetup& host,
+                                                   std::shared_ptr<SharedRoot>& shared) {
+  const bool shares = std::ranges::count(host.container->settings.mounts, ContainerMount::Kind::Shared,
+                                         &ContainerMount::kind) > 0;
+  if (shares && !shared) shared = std::make_shared<SharedRoot>(cluster.shared, cluster.scratch);
+  auto root = std::make_shared<ContainerRoot>(*host.container, shares ? shared : nullptr, cluster.scratch);
+  for (const auto& [name, content] : resolver_files_of(cluster, host))
+    root->put_file("/etc/" + name, content);
+  for (const auto& [name, content] : control_group_files(cluster.machine))
+    root->put_file(std::filesystem::path(kControlGroupMount) / name, content, 0444);
+  root->put_file("/.dockerenv", "", 0755);
+  root->put_file(kStopFaultsPath, voidstar_library(), 0755);
+  return root;
 }
 
 /// A container has real files in /etc.
 std::map<std::string, std::string> fixed_files_of(const HostSet& cluster, const HostSetup& host) {
   std::map<std::string, std::string> files{{"/proc/sys/kernel/hostname", own_name(host) + '\n'}};
-  if (host.container) return files;
+  if (host.container) {
+    const std::string& domain = host.container->names.domain;
+    files["/proc/sys/kernel/domainname"] = (domain.empty() ? "(none)" : domain) + '\n';
+    return files;
+  }
   for (const auto& [name, content] : resolver_files_of(cluster, host)) files["/etc/" + name] = content;
   files.insert({{"/etc/nsswitch.conf",
                  "passwd: files\ngroup: files\nhosts: files\nservices: files\nprotocols: files\n"},
@@ -126,15 +141,12 @@ HostMachine::HostMachine(const HostSet& cluster, std::uint32_t index, std::uint6
                                                                directory_.path().string() + kDataMount)
                                                          : !image.tree.empty())) {
   if (setup_.has_local_clients) network_.take_as_local(cluster.server_count);
-  network_.add_redirects(cluster.redirects);
+  network_.add_redirects(redirects_of(cluster));
   if (setup_.role != HostSetup::Role::Server || setup_.is_tool)
     network_.add_redirects(cluster.published_ports);
   if (!setup_.container) return;
-  if (!remains.container_root) {
-    remains.container_root = std::make_shared<ContainerRoot>(*setup_.container, cluster.scratch);
-    for (const auto& [name, content] : resolver_files_of(cluster, setup_))
-      remains.container_root->put_into_etc(name, content);
-  }
+  if (!remains.container_root)
+    remains.container_root = make_container_root(cluster, setup_, remains.shared_root);
   container_root_ = remains.container_root;
   view_.container = &container_.emplace(setup_.container->settings, container_root_->files(),
                                         directory_.path().string() + kDataMount);
@@ -152,7 +164,11 @@ Program HostMachine::program_of(const std::string& command, const Start& start) 
   }
   const auto set = [&](const std::string& setting) { set_variable(environment, setting); };
   if (is_direct) {
-    program.arguments = container->direct_commands.at(command);
+    const DirectCommand& direct = container->direct_commands.at(command);
+    program.arguments = direct.arguments;
+    program.user = direct.user;
+    if (!direct.directory.empty()) program.directory = direct.directory;
+    std::ranges::for_each(direct.environment, set);
     program.path = program.arguments.front();
     program.stop_signal = container->stop_signal;
   } else {
@@ -164,6 +180,7 @@ Program HostMachine::program_of(const std::string& command, const Start& start) 
   set(fmt::format("PAWL_HISTORY={}", kHistoryPath));
   set(fmt::format("ANTITHESIS_SDK_LOCAL_OUTPUT={}", kAssertionsPath));
   set(fmt::format("ANTITHESIS_OUTPUT_DIR={}", kTemporaryMount));
+  if (container != nullptr) set(fmt::format("ANTITHESIS_STOP_FAULTS={}", kStopFaultsPath));
   if (setup_.peers) set("PEERS=" + *setup_.peers);
   if (start.follows_interruption) set("PAWL_INTERRUPTED=1");
   for (const std::string& setting : setup_.environment) set(with_host_variables(setting, setup_));
@@ -173,7 +190,9 @@ Program HostMachine::program_of(const std::string& command, const Start& start) 
 void HostMachine::start(Slot slot, const std::string& command, const Start& start) {
   PAWL_CHECK(has_files_);
   PAWL_CHECK(!commands_[slot]);
-  const Program program = program_of(command, start);
+  Program program = program_of(command, start);
+  program.is_init = slot == kMain && program.stop_signal != 0 && !setup_.container->has_init;
+  program.keeps_background = slot >= kFirstExecSlot;
   if (container_root_ && slot == kMain) container_root_->empty_memory_mounts();
   constexpr std::uint64_t kStartsPerLife = 257;
   const auto number =
@@ -266,6 +285,7 @@ void HostMachine::set_time(std::int64_t now, std::int64_t wall, SimTime run_time
     wall_offset_ = wall - now;
     for_each_process([](Process&) {});
   }
+  if (watches_shared_files()) for_each_process([](Process& process) { process.note_io(); });
   directory_.set_time(wall, run_time);
   if (!std::exchange(has_files_, true)) {
     copy_files();
@@ -317,7 +337,29 @@ std::optional<RunningCommand::Output> HostMachine::run(Slot slot) {
 void HostMachine::remove(Slot slot) {
   if (!commands_[slot]) return;
   commands_[slot].reset();
+  background_.erase(slot);
   wake_other_commands(slot);
+}
+
+HostMachine::Slot HostMachine::free_exec_slot() {
+  std::size_t slot = kFirstExecSlot;
+  while (slot < commands_.size() && commands_[slot]) ++slot;
+  if (slot > UINT8_MAX)
+    throw CannotSimulate(
+        fmt::format("more than 250 commands of {} have left processes in the background", setup_.name));
+  if (slot == commands_.size()) commands_.emplace_back();
+  return static_cast<Slot>(slot);
+}
+
+void HostMachine::release(Slot slot, const ProcessOutput& output) {
+  if (output.has_left_processes)
+    background_.insert(slot);
+  else
+    remove(slot);
+}
+
+bool HostMachine::watches_shared_files() const {
+  return ipc_.has_watches && container_ && container_->files.shared != nullptr;
 }
 
 /// A readiness check may talk to its server through a named socket, for example.
@@ -332,7 +374,7 @@ std::int64_t HostMachine::wake_at() const {
   std::int64_t next = setup_.is_networked() ? std::min(network_.deadline(), write_back_at_) : kNoDeadline;
   for (const std::optional<RunningCommand>& command : commands_)
     if (command) next = std::min(next, command->wake_at());
-  return next;
+  return watches_shared_files() ? std::min(next, now_ + kSharedWatchInterval.ns) : next;
 }
 
 }  // namespace pawl::sim::external

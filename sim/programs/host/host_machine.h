@@ -2,9 +2,10 @@
 // A host from its start to its next power cut: its disk, its network, and the commands that run on it. It
 // does not know what they are for.
 
-#include <array>
+#include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,15 +23,16 @@ namespace pawl::sim::external {
 class HostMachine {
  public:
   /// A host runs its own command, and beside it at most one other, such as a readiness check. The
-  /// slots from kFirstTestSlot on are for the commands of a test template.
-  enum Slot : std::uint8_t { kMain, kSide, kFirstTestSlot };
-  static constexpr std::uint8_t kTestSlotCount = 4;
+  /// slots from kFirstExecSlot on are for what `docker exec` would start: hooks and test commands.
+  enum Slot : std::uint8_t { kMain, kSide, kFirstExecSlot };
 
   /// The real files that outlast the machine.
   struct Remains {
     SpareDirectory& directory;
     /// The first machine of a host with an image sets it.
     std::shared_ptr<ContainerRoot>& container_root;
+    /// The first machine of the run that has a shared mount sets it.
+    std::shared_ptr<SharedRoot>& shared_root;
   };
   HostMachine(const HostSet& cluster, std::uint32_t index, std::uint64_t life, const DiskImage& image,
               const Remains& remains, Stream& choices, std::uint64_t segment_size);
@@ -56,6 +58,11 @@ class HostMachine {
   void start(Slot slot, const std::string& command, const Start& start);
   /// SIGKILL, if it still runs.
   void remove(Slot slot);
+  std::size_t slot_count() const { return commands_.size(); }
+  Slot free_exec_slot();
+  /// The command in this exec slot has ended. The processes that it has left keep the slot.
+  void release(Slot slot, const ProcessOutput& output);
+  bool is_in_background(Slot slot) const { return background_.contains(slot); }
 
   /// The copy of the scenario's files has reached the disk.
   bool has_durable_files() const { return has_files_ && !write_of_files_; }
@@ -87,6 +94,7 @@ class HostMachine {
   void copy_files();
   void write_files_again();
   void wake_other_commands(Slot slot);
+  bool watches_shared_files() const;
   template <class Action>
   void for_each_process(const Action& action);
 
@@ -106,7 +114,9 @@ class HostMachine {
   std::optional<ContainerView> container_;
   NetworkedHost view_;
   /// After the members that their processes use.
-  std::array<std::optional<RunningCommand>, kFirstTestSlot + kTestSlotCount> commands_;
+  std::deque<std::optional<RunningCommand>> commands_ =
+      std::deque<std::optional<RunningCommand>>(kFirstExecSlot);
+  std::set<Slot> background_;
   std::uint32_t start_count_ = 0;
   bool has_files_;
   /// The number of the write that holds the copy of the scenario's files, until it is durable.

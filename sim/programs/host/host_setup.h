@@ -36,21 +36,39 @@ struct MachineSettings {
   std::optional<std::uint64_t> disk_size{};
 };
 
+/// The pace of Docker's health check, with its defaults.
+struct HealthTimes {
+  Duration interval = seconds(30);
+  Duration timeout = seconds(30);
+  /// Checks come at `start_interval` for so long after the start, and their failures do not count.
+  Duration start_period{};
+  Duration start_interval = seconds(5);
+  std::uint32_t retries = 3;
+};
+
 /// How a server shows that it is ready. At most one member is set; none: it listens on some port.
 struct ReadySign {
   std::uint16_t port = 0;
   std::string log{};
   std::string command{};
+  /// Set beside `command` if that is a health check.
+  std::optional<HealthTimes> health{};
 
   bool is_set() const { return port != 0 || !log.empty() || !command.empty(); }
 };
 
 /// How a Compose service differs from another server.
 struct ServiceRules {
+  /// Empty for another server.
+  std::string name{};
   /// It is ready only when it has finished.
   bool is_one_shot = false;
   /// After an exit with status 0 it has finished, and is not started again.
   bool may_finish = false;
+  /// Its restart policy does not apply to an exit with status 0.
+  bool restarts_only_on_failure = false;
+  /// Another service waits until it is healthy, and gives up once it is unhealthy.
+  bool is_health_awaited = false;
   /// It also counts as ready if it has run for kSilentStartTime, as a worker that opens no port.
   bool may_be_silent = false;
   /// Its restart_delay doubles while it keeps ending soon after its start.
@@ -59,6 +77,8 @@ struct ServiceRules {
   std::optional<std::uint32_t> restarts_max{};
 };
 inline constexpr Duration kSilentStartTime = seconds(5);
+/// Docker takes a start for successful after so long a run.
+inline constexpr Duration kHealthyRunTime = seconds(10);
 
 /// How a server shows that it leads. At most one member is set.
 struct LeaderSign {
@@ -115,6 +135,8 @@ struct HostSetup {
   std::vector<std::size_t> after{};
   /// Those that need only listen, or have run for kSilentStartTime.
   std::vector<std::size_t> after_start{};
+  /// Its first start has this much more time, for its health check and for those of the servers before it.
+  Duration health_time{};
   /// If the server may exit: the time until it starts again.
   std::optional<Duration> restart_delay{};
   /// Hosts that are no servers seem to connect to it from the loopback address.
@@ -142,15 +164,16 @@ struct HostSet {
   std::uint32_t server_count = 0;
   MachineSettings machine;
   /// Added to the simulator's wall clocks.
-  Duration wall_offset;
-  std::vector<std::string> environment;
+  Duration wall_offset{};
+  std::vector<std::string> environment{};
   /// A line of a log that contains one of these texts fails the run.
-  std::vector<std::string> failing_lines;
+  std::vector<std::string> failing_lines{};
   /// As in NetworkedHost.
-  std::vector<std::string> real_paths;
+  std::vector<std::string> real_paths{};
   /// For all hosts, and for those that are no servers.
-  std::vector<Redirect> redirects;
-  std::vector<Redirect> published_ports;
+  std::vector<Redirect> redirects{};
+  std::vector<Redirect> published_ports{};
+  SharedContent shared{};
   /// Holds the hosts' directories.
   std::filesystem::path scratch;
   /// In the order of `hosts`.

@@ -38,7 +38,8 @@ class LoneCommand {
   /// The command begins so long before the runs do. `image` gets what it makes durable.
   LoneCommand(const HostSet& cluster, std::uint32_t index, DiskImage& image, Duration lead)
       : image_(image),
-        machine_(cluster, index, 1, image, {spare_, container_root_}, choices_, kEthernetSegmentSize),
+        machine_(cluster, index, 1, image, {spare_, container_root_, shared_root_}, choices_,
+                 kEthernetSegmentSize),
         wall_begin_(kWallBegin.ns + cluster.wall_offset.ns - lead.ns) {
     machine_.set_time(kUptime.ns, wall_begin_, SimTime{});
   }
@@ -49,6 +50,7 @@ class LoneCommand {
   const std::string& end() const { return end_; }
   bool has_succeeded() const { return !end_.empty() && exit_code_ == 0; }
   bool has_printed() const { return has_printed_; }
+  const ContainerFiles& container_files() const { return container_root_->files(); }
   const HostRecord& record() const { return record_; }
 
   void step() {
@@ -87,6 +89,7 @@ class LoneCommand {
   Stream choices_{0, "prepare"};
   SpareDirectory spare_;
   std::shared_ptr<ContainerRoot> container_root_;
+  std::shared_ptr<SharedRoot> shared_root_;
   HostMachine machine_;
   std::int64_t wall_begin_;
   Duration elapsed_{};
@@ -161,6 +164,23 @@ ServerTrial try_server(const HostSet& cluster) {
   return trial;
 }
 
+/// An entry point may first run a server for its own use, so this waits longer for further ports.
+ContainerTrial try_container(const HostSet& cluster) {
+  DiskImage image;
+  LoneCommand command(cluster, 0, image, {});
+  command.machine().start(HostMachine::kMain, cluster.hosts.front().command, {1});
+  std::set<std::uint16_t> ports;
+  for (Duration until = kTrialTime; command.end().empty() && command.elapsed() < until;) {
+    const Duration now = command.elapsed();
+    command.step();
+    if (auto open = command.machine().network().listening_ports(); command.end().empty() && open != ports) {
+      ports = std::move(open);
+      until = std::min(kTrialTime, now + kHealthyRunTime);
+    }
+  }
+  return {ports, command.container_files()};
+}
+
 /// The supervisor keeps a helper thread for as long as its own thread lives, and workers are forked later.
 template <class Action>
 auto on_own_thread(const Action& action) -> std::expected<decltype(action()), std::string> {
@@ -194,6 +214,10 @@ std::expected<std::vector<DiskImage>, std::string> prepare_disks(const HostSet& 
 
 std::expected<ServerTrial, std::string> try_first_server(const HostSet& cluster) {
   return on_own_thread([&] { return try_server(cluster); });
+}
+
+std::expected<ContainerTrial, std::string> try_first_container(const HostSet& cluster) {
+  return on_own_thread([&] { return try_container(cluster); });
 }
 
 bool does_node_answer(const HostSet& cluster, const std::string& line) {

@@ -27,6 +27,15 @@ struct ServerTrial {
 /// Starts the first server on its first disk, and watches it until it listens. The error says why it did not.
 std::expected<ServerTrial, std::string> try_first_server(const HostSet& cluster);
 
+struct ContainerTrial {
+  std::set<std::uint16_t> ports;
+  /// Of its directories, only the image's still exists.
+  ContainerFiles files;
+};
+
+/// Runs the entry point of the first host for a while. That may exit, because it has no peers.
+std::expected<ContainerTrial, std::string> try_first_container(const HostSet& cluster);
+
 /// Starts the first node on an empty disk, and gives it this line. Returns whether it prints anything.
 bool does_node_answer(const HostSet& cluster, const std::string& line);
 

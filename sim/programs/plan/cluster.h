@@ -120,6 +120,8 @@ struct Cluster : HostSet {
   std::vector<std::string> passive_members;
   std::vector<StatedProperty> properties;
   std::vector<TestTemplate> test_templates;
+  /// It has neither drivers nor test templates, so its Compose services bring their own load.
+  bool drives_itself = false;
   /// As ImageStore::record().
   std::string images;
   /// The names of properties of any kind.

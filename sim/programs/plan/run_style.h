@@ -36,6 +36,9 @@ struct RunStyle {
   /// whether the servers bear that at all.
   enum class MemberStops : std::uint8_t { None, Trial, Judged } member_stops = MemberStops::None;
 
+  /// This is the run without faults that shows which Compose services end by themselves.
+  bool is_trial_of_endings = false;
+
   /// For the summary.
   std::string_view name() const;
 };

@@ -40,8 +40,8 @@ Role::Role(const Boot& boot)
       index_(boot.index),
       setup_(run_.cluster.hosts[index_]),
       state_(run_.hosts[index_]),
-      host_({run_.cluster, run_.host_options, state_, run_.record, boot.choices}, index_, boot.life,
-            boot.image),
+      host_({run_.cluster, run_.host_options, state_, run_.record, boot.choices, run_.shared_root}, index_,
+            boot.life, boot.image),
       faults_(run_, index_, host_),
       holds_(run_.holds.of_host(index_, boot.choices)) {
   PAWL_CHECK(state_.machine == nullptr);
@@ -122,7 +122,9 @@ RoleStep Role::step(Now now) {
     throw CannotSimulate(reason);
   HostMachine& machine = host_.machine();
   host_.begin_step(now);
-  const bool are_faults_on = run_.phase() == Phase::Driving && run_.now() >= run_.faults.begin();
+  const bool are_faults_on =
+      run_.phase() == Phase::Driving && run_.now() >= run_.faults.begin() && !run_.faults.is_quiet();
+  if (run_.faults.is_quiet()) host_.end_downtime();
   machine.choices().set_stalls(are_faults_on ? run_.style.stalls : StallRate{});
   if (run_.style.is_synced && setup_.role == HostSetup::Role::Server && run_.phase() == Phase::Driving &&
       !std::exchange(state_.has_synced, true))
@@ -138,6 +140,7 @@ RoleStep Role::step(Now now) {
   if (!faults_.is_halted()) host_.wake_by(machine.wake_at());
   if (setup_.is_networked() && !is_steady()) host_.wake_by(host_.now() + kPhasePoll.ns);
   step_.host = host_.end_step();
+  if (step_.host.quiet_time) run_.faults.keep_quiet(*step_.host.quiet_time);
   for (const std::uint64_t term : step_.host.terms_led)
     if (const std::uint32_t first =
             run_.leaders.first_leader_of(run_.cluster.first_of_block(index_).name, term, index_);
@@ -159,13 +162,13 @@ bool Role::is_steady() {
 }
 
 void Role::run_commands() {
-  const int slot_count = Slot::kFirstTestSlot + (setup_.has_test_commands ? HostMachine::kTestSlotCount : 0);
   for (int round = 0;; ++round) {
     if (!faults_.is_halted()) direct();
     host_.machine().exchange();
     if (round == kRoundsPerStep) break;
     bool has_run = false;
-    for (int slot = 0; slot < slot_count; ++slot) has_run = run(static_cast<Slot>(slot)) || has_run;
+    for (std::size_t slot = 0; slot < host_.machine().slot_count(); ++slot)
+      has_run = run(static_cast<Slot>(slot)) || has_run;
     if (!has_run) break;
   }
 }
@@ -181,6 +184,10 @@ bool Role::run(Slot slot) {
     run_.traffic.history.append(setup_.name, report.bytes, run_.now());
   }
   pass_history_events();
+  if (host_.machine().is_in_background(slot)) {
+    if (!process.end.empty()) host_.machine().remove(slot);
+    return true;
+  }
   on_output(slot, *output);
   if (process.end.empty()) return true;
   refuse_wrong_command(*output);
@@ -235,6 +242,7 @@ void Role::write_input(const std::string& lines) {
 }
 
 bool Role::stop() {
+  if (host_.is_running() && !host_.was_terminated() && !prepare_stop()) return false;
   if (host_.stop()) {
     finish_history(false);
     host_.remove();

@@ -79,6 +79,8 @@ class Role {
   virtual void on_end(Slot slot, const ProcessOutput& output) = 0;
   /// Throws if a command has ended in a way that no seed would improve, as after a mistyped name.
   virtual void refuse_wrong_command(const Output& output);
+  /// Returns true once the host's command may get its stop signal.
+  virtual bool prepare_stop() { return true; }
   /// A fault has killed all programs.
   virtual void on_killed() {}
   /// Whether the host waits for nothing but its programs, its network and the run's news.

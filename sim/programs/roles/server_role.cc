@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "sim/programs/roles/operated_role.h"
+#include "sim/programs/roles/service_hooks.h"
 #include "sim/programs/roles/test_commands.h"
 
 namespace pawl::sim::external {
 namespace {
 
-/// The pauses before a failed action, or a spoilt start, is tried again.
+/// The pauses before a failed action is tried again.
 constexpr Duration kActionRetryDelay = milliseconds(500);
 constexpr Duration kLiveRetryDelay = seconds(2);
 constexpr Duration kRestartWhileLeaving = seconds(5);
@@ -44,21 +45,46 @@ class ServerRole final : public OperatedRole {
     if (must_stop && (!host_.is_running() || stop())) state_.is_done = false;
     if (must_stop || membership == Membership::Awaited) return;
     if ((membership == Membership::Removed && !host_.is_running()) || !keep_running()) return;
+    if (!hooks_.complete_start()) return;
     state_.has_come_up = state_.has_come_up || host_.has_come_up();
     if (is_in_action()) return;
     const Phase phase = run_.phase();
     if (!state_.is_done &&
         (phase == Phase::Starting || phase == Phase::Recovering || phase == Phase::StoppingMembers))
-      state_.is_done = host_.check_readiness();
+      state_.is_done = is_ready();
     state_.was_ready = state_.was_ready || state_.is_done;
     if ((phase == Phase::Driving && run_.style.kind != RunStyle::Kind::Calm) ||
         (phase == Phase::StoppingMembers && state_.is_done))
       host_.probe_leader();
   }
 
+  bool is_ready() {
+    if (state_.is_periodic && setup_.service.may_be_silent) return true;
+    if (run_.phase() == Phase::Recovering && must_prove_its_start() &&
+        host_.now() < host_.started_at() + kHealthyRunTime.ns)
+      return false;
+    const bool is_ready = host_.check_readiness(run_.phase() == Phase::Starting);
+    if (host_.is_unhealthy() && setup_.service.is_health_awaited && run_.phase() == Phase::Starting &&
+        !has_fault_struck())
+      run_.phases.fail_unhealthy(index_);
+    return is_ready;
+  }
+
+  /// A service that has exited since the faults began may be in a loop of restarts. So may one that shows
+  /// nothing but that it runs.
+  bool must_prove_its_start() {
+    if (setup_.service.name.empty() || state_.is_periodic) return false;
+    return state_.has_exited_after_fault || (setup_.service.may_be_silent && state_.start_count > 1 &&
+                                             !host_.machine().network().is_listening(0));
+  }
+
+  bool has_fault_struck() const { return !run_.record.events().faults.empty(); }
+
+  bool prepare_stop() override { return hooks_.prepare_stop(); }
+
   void on_end(Slot slot, const ProcessOutput& output) override {
     if (slot == Slot::kMain) return on_exit(output);
-    if (slot != Slot::kSide) return tests_.on_end(slot, output);
+    if (slot != Slot::kSide) return hooks_.on_end(slot, output) ? void() : tests_.on_end(slot, output);
     if (is_in_action()) {
       const Duration pause = run_.faults.next_action(index_)->is_live ? kLiveRetryDelay : kActionRetryDelay;
       if (output.exit_code != 0) retry_action_at_ = host_.now() + pause.ns;
@@ -76,21 +102,23 @@ class ServerRole final : public OperatedRole {
     if (run_.members.of(index_) == Membership::Leaving)
       host_.restart_at(host_.now() + kRestartWhileLeaving.ns);
     host_.remove();
-    state_.is_done = false;
+    state_.is_done = state_.is_periodic && setup_.service.may_be_silent;
   }
 
-  /// Returns whether the rules of a Compose service excuse the exit.
+  /// Returns whether the exit is the end of a Compose service that may finish.
   bool ends_as_service(const ProcessOutput& output) {
-    if (!setup_.container || host_.was_terminated() || host_.may_leave()) return false;
-    if (output.exit_code == 0 && setup_.service.may_finish) {
-      run_.members.set({&index_, 1}, Membership::Gone);
-      run_.service.excuse(index_);
-      return true;
-    }
-    // A fault has spoilt `docker compose up`, so the operator runs it again.
-    if (setup_.restart_delay || run_.phase() != Phase::Starting || run_.faults.sites_end() == SimTime{})
+    if (setup_.service.name.empty() || host_.was_terminated() || host_.may_leave()) return false;
+    state_.has_exited = true;
+    state_.has_exited_after_fault = has_fault_struck();
+    if (output.exit_code != 0) return false;
+    if (!setup_.service.may_finish) {
+      state_.is_periodic = state_.is_periodic || !has_fault_struck();
       return false;
-    host_.restart_at(host_.now() + kLiveRetryDelay.ns);
+    }
+    if (has_fault_struck() && !setup_.service.is_one_shot && !run_.endings.ends_without_faults(index_))
+      run_.phases.fail_gone(index_);
+    run_.members.set({&index_, 1}, Membership::Gone);
+    run_.service.excuse(index_);
     return true;
   }
 
@@ -102,6 +130,7 @@ class ServerRole final : public OperatedRole {
 
   bool is_steady() override { return !setup_.has_test_commands && OperatedRole::is_steady(); }
 
+  ServiceHooks hooks_{run_, index_, host_};
   TestCommands tests_{run_, index_, host_};
 };
 

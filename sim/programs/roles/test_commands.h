@@ -1,7 +1,7 @@
 #pragma once
 // Runs the commands that the TestComposer gives to one host, beside the host's own command.
 
-#include <array>
+#include <vector>
 
 #include "sim/programs/host/host.h"
 #include "sim/programs/run/run_parts.h"
@@ -11,23 +11,24 @@ namespace pawl::sim::external {
 class TestCommands {
  public:
   TestCommands(RunParts& run, std::uint32_t index, Host& host) : run_(run), index_(index), host_(host) {}
-  ~TestCommands() { forget_all(); }
+  ~TestCommands();
   TestCommands(const TestCommands&) = delete;
   TestCommands& operator=(const TestCommands&) = delete;
 
-  /// Starts and kills commands. They live only while the host's own command does, as in a container.
+  /// Starts and kills commands.
   void direct();
   void on_end(Host::Slot slot, const ProcessOutput& output);
 
  private:
-  void forget_all();
-  const TestCommand*& command_in(Host::Slot slot) { return commands_[slot - HostMachine::kFirstTestSlot]; }
+  struct Started {
+    const TestCommand* command = nullptr;
+    Host::Exec exec;
+  };
 
   RunParts& run_;
   std::uint32_t index_;
   Host& host_;
-  /// Null where none runs.
-  std::array<const TestCommand*, HostMachine::kTestSlotCount> commands_{};
+  std::vector<Started> started_;
 };
 
 }  // namespace pawl::sim::external

@@ -1,12 +1,14 @@
 #include "sim/programs/run/phases.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <span>
 
 #include "core/base/check.h"
 #include "sim/linux/base/text.h"
+#include "sim/programs/containers/unprotected_data.h"
 #include "sim/programs/run/run_parts.h"
 
 namespace pawl::sim::external {
@@ -67,7 +69,9 @@ void RunPhases::enter(Phase phase) {
   run_.composer.enter(phase);
   for (std::uint32_t i = 0; i < run_.hosts.size() && phase == Phase::Setup; ++i)
     if (HostMachine* const machine = run_.hosts[i].machine;
-        run_.cluster.hosts[i].has_test_commands && machine != nullptr && !machine->network().is_listening(0))
+        (run_.cluster.hosts[i].has_test_commands ||
+         (run_.cluster.drives_itself && run_.hosts[i].has_completed_setup)) &&
+        machine != nullptr && !machine->network().is_listening(0))
       run_.members.set_only_client(i);
   if (phase == Phase::Serving) run_.service.begin_serving(run_.now());
   if (phase == Phase::Serving) run_.requests.begin_serving(run_.now());
@@ -78,10 +82,14 @@ void RunPhases::enter(Phase phase) {
 }
 
 bool RunPhases::await_setup_complete() {
-  if (!run_.composer.is_used() || first_unfinished_host(HostSetup::Role::Server) ||
+  if ((!run_.composer.is_used() && !run_.cluster.drives_itself) ||
+      first_unfinished_host(HostSetup::Role::Server) ||
       std::ranges::any_of(run_.hosts, &HostRecord::has_completed_setup))
     return true;
-  if (run_.now() < std::max(phase_began_, run_.faults.sites_end()) + run_.times.recovery) return false;
+  started_at_ = std::min(started_at_, run_.now());
+  if (run_.now() < std::max(started_at_, run_.faults.sites_end()) + run_.times.recovery) return false;
+  // Only a test template depends on that message.
+  if (run_.cluster.drives_itself) return true;
   constexpr const char* kWhat = "no program sent setup_complete";
   run_.record.fail({Obligation::Kind::Service},
                    {.oracle = std::string(oracle::kRecovery),
@@ -112,18 +120,47 @@ void RunPhases::await(HostSetup::Role role, Phase next) {
   if (!late) return enter(next);
   const HostSetup& host = run_.cluster.hosts[*late];
   if (run_.now() < since + time_of(host)) return;
-  if (role == HostSetup::Role::Server && !host.is_tool) {
-    const char* const what =
-        phase_ == Phase::Starting ? "did not become ready" : "did not become ready again";
-    Violation violation = lateness(*late, oracle::kRecovery, what, time_of(host));
-    if (const std::string& printed = run_.hosts[*late].check_output; !printed.empty())
-      violation.output += "; its readiness check printed: " + printed;
-    run_.record.fail({Obligation::Kind::Member, host.name}, std::move(violation));
-  } else {
-    run_.record.fail(command_obligation(host),
-                     lateness(*late, kExitStatusRule.name, "did not end", time_of(host)));
+  const auto index = static_cast<std::uint32_t>(*late);
+  if (HostState& state = run_.hosts[index]; phase_ == Phase::Recovering && state.has_exited_after_fault &&
+                                            !state.is_periodic && run_.endings.ends_without_faults(index)) {
+    state.is_periodic = state.is_done = true;
+    return;
   }
+  if (role == HostSetup::Role::Server && !host.is_tool)
+    fail_late_server(index);
+  else
+    run_.record.fail(command_obligation(host),
+                     lateness(index, kExitStatusRule.name, "did not end", time_of(host)));
   enter(next);
+}
+
+void RunPhases::fail_late_server(std::uint32_t server) {
+  const HostState& state = run_.hosts[server];
+  const char* const what = phase_ == Phase::Starting      ? "did not become ready"
+                           : state.has_exited_after_fault ? "kept exiting, and did not become ready again"
+                                                          : "did not become ready again";
+  fail_member(server, lateness(server, oracle::kRecovery, what, time_of(run_.cluster.hosts[server])));
+}
+
+void RunPhases::fail_unhealthy(std::uint32_t server) {
+  Violation violation = violation_of_host(run_.cluster.hosts[server], run_.hosts[server], oracle::kRecovery,
+                                          "did not become ready");
+  violation.detail += " before its health check had used up its retries, so `docker compose up` would fail";
+  fail_member(server, std::move(violation));
+}
+
+void RunPhases::fail_gone(std::uint32_t server) {
+  Violation violation =
+      violation_of_host(run_.cluster.hosts[server], run_.hosts[server], oracle::kRecovery, "is gone");
+  violation.detail += ": it exited with status 0 after a fault, and keeps running in a run without faults";
+  violation.advice = "let it retry, or give it `restart: always`";
+  fail_member(server, std::move(violation));
+}
+
+void RunPhases::fail_member(std::uint32_t server, Violation violation) {
+  if (const std::string& printed = run_.hosts[server].check_output; !printed.empty())
+    violation.output += "; its readiness check printed: " + printed;
+  run_.record.fail({Obligation::Kind::Member, run_.cluster.hosts[server].name}, std::move(violation));
 }
 
 void RunPhases::await_actions(std::uint32_t host) {
@@ -216,6 +253,9 @@ void RunPhases::record_gaps() {
               "{} left an unfinished message in {}, so assertions may be lost; flush the file after each one",
               host.name, kAssertionsPath));
   }
+  for (std::uint32_t i = 0; i < run_.cluster.server_count; ++i) record_unprotected_data(i);
+  for (const TestCommand* const command : run_.composer.prevented())
+    run_.record.add({Observation::Type::Required, {Property, command->property()}});
   if (has_run_commands)
     leave_unjudged({Command, "the test template"},
                    run_.composer.doubt(std::ranges::any_of(run_.hosts, &HostRecord::has_asserted)));
@@ -228,6 +268,24 @@ void RunPhases::record_gaps() {
             site_fault_text(*fault)));
   if (!judged_drivers_.empty())
     leave_unjudged({Service}, run_.service.doubt(judged_drivers_, run_.faults.first_timed()));
+}
+
+void RunPhases::record_unprotected_data(std::uint32_t server) {
+  const HostSetup& host = run_.cluster.hosts[server];
+  const std::shared_ptr<ContainerRoot>& root = run_.hosts[server].container_root;
+  if (!root || !run_.faults.plans_power_cuts(server)) return;
+  const std::vector<std::string> directories = unprotected_directories(root->files());
+  if (directories.empty()) return;
+  const std::string field = directories_field(directories);
+  const std::string remedy =
+      directories.front() == "/"  ? "let it keep them in a directory, and make that a volume"
+      : host.service.name.empty() ? fmt::format("add `{}` to its block", field)
+                                  : fmt::format("add this line to the scenario: server {{ hosts: {:?} {} }}",
+                                                host.service.name, field);
+  leave_unjudged(
+      {Obligation::Kind::Fault, host.name},
+      fmt::format("{} syncs files in {}, outside all volumes, where no power cut can take anything; {}",
+                  host.name, fmt::join(directories, " and "), remedy));
 }
 
 /// An empty reason says that nothing is missing.
@@ -247,7 +305,7 @@ bool RunPhases::has_nothing_to_drive() const {
   if (faults.was_setup_interrupted() ||
       (paced_length_ && run_.service.fault_time(run_.now()) >= *paced_length_))
     return true;
-  if (faults.has_actions_left()) return false;
+  if (faults.has_actions_left() || run_.cluster.drives_itself || run_.style.is_trial_of_endings) return false;
   // Drivers that write a history can be stopped at any time. Others may have to reach their end.
   const bool has_history = run_.cluster.workload || !run_.cluster.model.empty();
   if (has_history && faults.has_given_faults() && !faults.pending() &&
@@ -259,7 +317,8 @@ bool RunPhases::has_nothing_to_drive() const {
 bool RunPhases::take_news() {
   const bool have_members_changed = run_.members.take_news();
   const bool have_stops_changed = run_.stops.take_news();
-  return std::exchange(has_news_, false) || have_members_changed || have_stops_changed;
+  const bool have_faults_ended = run_.faults.take_news();
+  return std::exchange(has_news_, false) || have_faults_ended || have_members_changed || have_stops_changed;
 }
 
 bool RunPhases::is_steady() const {

@@ -37,6 +37,10 @@ class RunPhases {
   /// The minimiser has removed operations after the faults, which must not pass for a lack of service.
   void excuse_service() { is_service_excused_ = true; }
   bool is_service_excused() const { return is_service_excused_; }
+  /// A Compose service has become unhealthy in its first start, and another one waits for it.
+  void fail_unhealthy(std::uint32_t server);
+  /// A Compose service has finished after a fault, which it does not do without faults.
+  void fail_gone(std::uint32_t server);
   /// After the run, records what it should have shown and has not.
   void record_gaps();
 
@@ -60,6 +64,9 @@ class RunPhases {
   /// Whether some driver has not ended by itself.
   bool is_driven() const;
   void await(HostSetup::Role role, Phase next);
+  void fail_late_server(std::uint32_t server);
+  void fail_member(std::uint32_t server, Violation violation);
+  void record_unprotected_data(std::uint32_t server);
   void await_actions(std::uint32_t host);
   void await_service();
   void await_ends_of_drivers();
@@ -73,6 +80,8 @@ class RunPhases {
   RunParts& run_;
   Phase phase_ = Phase::Starting;
   SimTime phase_began_;
+  /// When all servers were first ready.
+  SimTime started_at_ = kSimNever;
   SimTime recovered_at_ = kSimNever;
   Duration warmup_;
   /// This is set only in a paced storm.

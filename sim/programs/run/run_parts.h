@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,13 @@ struct HostState : HostRecord {
   bool was_cut_short = false;
   /// It has listened on a port, or has run for kSilentStartTime.
   bool has_come_up = false;
+  // These four are only for a Compose service.
+  bool has_run_start_hooks = false;
+  /// It has exited by itself at some time, and last did so after a fault had struck.
+  bool has_exited = false;
+  bool has_exited_after_fault = false;
+  /// It also exits and starts again without faults.
+  bool is_periodic = false;
   /// Its disk has been synced for RunStyle::is_synced.
   bool has_synced = false;
   /// This is null while the host has no power.
@@ -62,6 +70,19 @@ struct RunTraffic {
   Performance performance;
 };
 
+/// Tells which Compose services also exit in a run without faults. That run is made only when it is needed,
+/// so a run that asks before then is given "none", and must be repeated.
+struct ServiceEndings {
+  /// This is null until that run has been made.
+  const std::set<std::uint32_t>* servers = nullptr;
+  bool has_guessed = false;
+
+  bool ends_without_faults(std::uint32_t server) {
+    has_guessed = servers == nullptr;
+    return servers != nullptr && servers->contains(server);
+  }
+};
+
 /// It cannot be moved, because the parts refer to each other.
 struct RunParts {
   const Cluster& cluster;
@@ -71,8 +92,11 @@ struct RunParts {
   const HostOptions host_options;
   /// The stream of the run's plan.
   Stream& choices;
+  ServiceEndings endings{};
 
   RunRecord record{};
+  /// This is null until a host with a shared mount starts.
+  std::shared_ptr<SharedRoot> shared_root{};
   /// These are in the order of Cluster::hosts.
   std::vector<HostState> hosts = std::vector<HostState>(cluster.hosts.size());
   Members members{cluster, actions};

@@ -4,15 +4,12 @@
 
 #include <algorithm>
 
-#include "sim/programs/host/host_machine.h"
-
 namespace pawl::sim::external {
 namespace {
 
 using TestKind = TestCommand::Kind;
 
-/// One more slot is left for an `anytime` command.
-constexpr std::ptrdiff_t kParallelDriversMax = HostMachine::kTestSlotCount - 1;
+constexpr std::ptrdiff_t kParallelDriversMax = 3;
 constexpr Range kDriverPauseMs{0, 400};
 constexpr Range kAnytimePauseMs{200, 2'000};
 
@@ -36,10 +33,11 @@ void TestComposer::draw(const std::vector<TestTemplate>& templates, Stream& choi
   const TestTemplate& all = templates[choices.choose_across_seeds("test.template", templates.size(), 0)];
   first_ = draw_one("test.first", commands_of(all, {TestKind::First}));
   last_ = draw_one("test.last", commands_of(all, {TestKind::Eventually, TestKind::Finally}));
+  eventually_ = draw_one("test.eventually", commands_of(all, {TestKind::Eventually}));
   const TestCommand* const driver = draw_one(
       "test.kind_of_driver",
       commands_of(all, {TestKind::ParallelDriver, TestKind::SerialDriver, TestKind::SingletonDriver}));
-  is_only_anytime_ = driver == nullptr;
+  has_no_drivers_ = driver == nullptr;
   drivers_.commands = driver != nullptr && driver->kind == TestKind::SingletonDriver
                           ? std::vector{driver}
                           : commands_of(all, {TestKind::ParallelDriver, TestKind::SerialDriver});
@@ -59,7 +57,7 @@ void TestComposer::enter(Phase phase) {
 bool TestComposer::may_start(const TestCommand& command) const {
   const auto count_of = [&](TestKind kind) { return std::ranges::count(running_, kind, &TestCommand::kind); };
   if (command.kind == TestKind::Anytime)
-    return count_of(TestKind::Anytime) == 0 && (is_only_anytime_ || (has_driver_started_ && has_load()));
+    return count_of(TestKind::Anytime) == 0 && (has_no_drivers_ || (has_driver_started_ && has_load()));
   if (command.kind == TestKind::ParallelDriver)
     return count_of(TestKind::SerialDriver) == 0 && count_of(TestKind::ParallelDriver) < kParallelDriversMax;
   return std::ranges::none_of(running_, &TestCommand::is_driver);
@@ -96,9 +94,18 @@ bool TestComposer::must_kill(const TestCommand& command) const {
   return is_draining() && command.is_driver() && last_ != nullptr && last_->kind == TestKind::Eventually;
 }
 
-void TestComposer::on_end(const TestCommand& command, bool has_ended_by_itself) {
+void TestComposer::on_end(const TestCommand& command, End end) {
   running_.erase(std::ranges::find(running_, &command));
-  if (!has_ended_by_itself) return;
+  if (end == End::ByFault && phase_ >= Phase::Driving && phase_ < Phase::Checking) {
+    if (last_ != nullptr && last_->kind == TestKind::Finally)
+      prevented_.push_back(std::exchange(last_, eventually_));
+    // A singleton driver never starts twice.
+    if (command.kind == TestKind::SingletonDriver) {
+      prevented_.push_back(&command);
+      drivers_ = {};
+    }
+  }
+  if (end != End::ByItself) return;
   has_evidence_ = has_evidence_ || command.kind != TestKind::First;
   if (&command == first_) first_ = nullptr;
   if (&command == last_) last_ = nullptr;
@@ -115,7 +122,9 @@ std::string TestComposer::doubt(bool has_assertions) const {
   if (cut_short_ != nullptr)
     return fmt::format("{} was cut short after the faults, and no assertion judges the run; raise timeout_ms",
                        cut_short_->name);
-  return has_evidence_ ? "" : "no test command ran to its end, and no assertion judges the run";
+  return has_evidence_ || !prevented_.empty()
+             ? ""
+             : "no test command ran to its end, and no assertion judges the run";
 }
 
 }  // namespace pawl::sim::external

@@ -4,7 +4,7 @@
 //   Setup      one `first` command
 //   Driving    one singleton driver, or parallel and serial drivers; beside them, `anytime` commands
 //   Finishing  they run to their end, unless an `eventually` command is to follow, which kills the drivers
-//   Checking   one `eventually` or `finally` command
+//   Checking   one `eventually` command, or a `finally` command if no command was killed
 
 #include <cstdint>
 #include <string>
@@ -26,11 +26,13 @@ class TestComposer {
   /// A command that this host is to start now; null if there is none.
   const TestCommand* take_next(std::uint32_t host, SimTime now);
   bool must_kill(const TestCommand& command) const;
-  /// If a fault has killed it, a command that runs only once starts again.
-  void on_end(const TestCommand& command, bool has_ended_by_itself);
+  enum class End : std::uint8_t { ByItself, ByComposer, ByFault };
+  void on_end(const TestCommand& command, End end);
+  /// The commands that a fault has kept from their end or their start. Another run must judge them.
+  const std::vector<const TestCommand*>& prevented() const { return prevented_; }
 
   /// In Phase::Driving, whether drivers will go on.
-  bool has_load() const { return !drivers_.commands.empty() || !running_.empty() || is_only_anytime_; }
+  bool has_load() const { return !drivers_.commands.empty() || !running_.empty() || has_no_drivers_; }
   /// A command for which the present phase waits; null if there is none.
   const TestCommand* awaited() const;
   /// Why the run proves nothing; empty if it does.
@@ -57,7 +59,10 @@ class TestComposer {
   Lane drivers_;
   Lane anytime_;
   std::vector<const TestCommand*> running_;
-  bool is_only_anytime_ = false;
+  std::vector<const TestCommand*> prevented_;
+  /// This takes the place of a `finally` command that cannot run; it is null if the template has none.
+  const TestCommand* eventually_ = nullptr;
+  bool has_no_drivers_ = false;
   bool has_driver_started_ = false;
   /// Some command but `first` has run to its end.
   bool has_evidence_ = false;

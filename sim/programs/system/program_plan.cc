@@ -20,12 +20,20 @@ bool lists_choice(const ChoiceList* list, const char* label) {
          list->streams.at(kSiteFaultStream).contains({label, 0});
 }
 
-/// Makes the plan that of a short run without faults.
-RunStyle plan_trial_of_stops(PlainPlan& plan) {
+/// Makes the plan that of a run without faults. A trial of endings lasts longer than the runs that it
+/// excuses.
+RunStyle plan_trial(const RunSource& source, PlainPlan& plan) {
   plan.faults.clear();
   plan.network.loss_ppm = plan.network.straggle_ppm = 0;
-  plan.span.faults = seconds(1);
-  return {.member_stops = RunStyle::MemberStops::Trial};
+  if (!source.is_trial_of_endings) {
+    plan.span.faults = seconds(1);
+    return {.member_stops = RunStyle::MemberStops::Trial};
+  }
+  std::int64_t outage_ms = 0;
+  if (source.cluster.mix.outage_percent > 0)
+    for (const Range& range : source.cluster.mix.outage_ms) outage_ms = std::max(outage_ms, range.max);
+  plan.span.faults = plan.span.faults * 2 + plan.span.recover + milliseconds(outage_ms);
+  return {.is_trial_of_endings = true};
 }
 
 /// Choices that a seed almost never leaves at 0, each of which halves some time. `full_length` halves only
@@ -123,17 +131,17 @@ std::shared_ptr<RunParts> make_parts(const RunSource& source, const ProgramPlan&
       .style = style,
       .times = {plan.span.recover, cluster.workload ? cluster.workload->final_timeout : std::nullopt,
                 style.outage},
-      .actions =
-          style.member_stops == RunStyle::MemberStops::Trial
-              ? std::vector<PlannedAction>()
-              : plan_actions(cluster.actions, plan.span.faults, style.kind == RunStyle::Kind::Storm, choices),
+      .actions = source.is_trial() ? std::vector<PlannedAction>()
+                                   : plan_actions(cluster.actions, plan.span.faults,
+                                                  style.kind == RunStyle::Kind::Storm, choices),
       .host_options = {.core_directory = source.settings.core_directory,
                        .segment_size = static_cast<std::uint64_t>(
                            cluster.nodes ? kSegmentSizeKnob.otherwise : plan.knob(kSegmentSizeKnob.name)),
                        .keeps_log = !cluster.keep.empty(),
                        .lists_calls = asks_for_system_calls(source.settings),
                        .spare_directories = &source.directories},
-      .choices = choices});
+      .choices = choices,
+      .endings = {source.ending_services}});
 }
 
 }  // namespace
@@ -149,8 +157,8 @@ ProgramPlan draw_plan(const RunSource& source, Stream& choices) {
   ProgramPlan plan{source.scenario.draw(choices)};
   // The runs of a seed with faults at given sites must all pass the same sites.
   const bool has_given_sites = source.cluster.site_faults || !settings.at_site.empty();
-  const bool is_trial = source.member_stops == RunStyle::MemberStops::Trial;
-  RunStyle style = is_trial          ? plan_trial_of_stops(plan)
+  const bool is_trial = source.is_trial();
+  RunStyle style = is_trial          ? plan_trial(source, plan)
                    : has_given_sites ? RunStyle{}
                                      : draw_style(source.cluster, plan, choices);
   if (style.stalls.ppm == 0 && !is_trial)

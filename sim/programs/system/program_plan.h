@@ -37,6 +37,11 @@ struct RunSource {
   Coverage* coverage = nullptr;
   const RunHolds::Script* script = nullptr;
   RunStyle::MemberStops member_stops = RunStyle::MemberStops::None;
+  /// As ServiceEndings::servers.
+  const std::set<std::uint32_t>* ending_services = nullptr;
+  bool is_trial_of_endings = false;
+
+  bool is_trial() const { return member_stops == RunStyle::MemberStops::Trial || is_trial_of_endings; }
 };
 
 /// Whether this run stops each member in turn if the servers bear that.

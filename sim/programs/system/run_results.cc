@@ -83,6 +83,8 @@ void add_campaign_counts(const RunParts& run, const RunSettings& settings, std::
   // A list of choices says itself which faults it needs.
   if (run.faults.has_plans() && settings.choices == nullptr && !run.faults.was_setup_interrupted())
     counts.push_back({Counted::RunsMeantToHaveFaults, "", 1});
+  for (const std::string& name : run.cluster.shared.names)
+    counts.push_back({Counted::SharedDirectories, name, 1});
   run.faults.add_counts(counts);
   run.holds.add_counts(counts);
   if (run.style.is_drawn) counts.push_back({Counted::Runs, std::string(run.style.name()), 1});

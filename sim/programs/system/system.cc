@@ -398,6 +398,8 @@ struct RunnerState {
   std::map<std::string, SpareDirectory> directories;
   /// The result of the trial, which is the same for all seeds.
   std::optional<bool> bears_member_stops;
+  /// The same for the Compose services that end without faults.
+  std::optional<std::set<std::uint32_t>> ending_services;
 };
 
 /// Makes one run, and leaves its parts in `plan`.
@@ -417,9 +419,8 @@ RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan&
       settings, stacks);
   RunResult result = world.run();
   // The hosts must still have their power for this.
-  const bool is_trial = source.member_stops == RunStyle::MemberStops::Trial;
-  complete_result(plan, source.settings, !is_trial && source.settings.choices == source.scenario.choices(),
-                  result);
+  complete_result(plan, source.settings,
+                  !source.is_trial() && source.settings.choices == source.scenario.choices(), result);
   mask_secrets(plan.run->traffic.secrets, result, settings.story);
   return result;
 }
@@ -440,6 +441,32 @@ bool bears_member_stops(const PlainScenario& scenario, const Cluster& cluster, c
                                           plan.run->stops.were_all_borne());
 }
 
+std::set<std::uint32_t> find_ending_services(const PlainScenario& scenario, const Cluster& cluster,
+                                             const RunSettings& outer, RunnerState& state) {
+  RunSettings settings;
+  if (can_discard_reported_run()) settings.progress = outer.progress;
+  ProgramPlan plan;
+  perform({.scenario = scenario,
+           .cluster = cluster,
+           .settings = settings,
+           .directories = state.directories,
+           .is_trial_of_endings = true},
+          state.stacks, plan);
+  std::set<std::uint32_t> servers;
+  for (std::uint32_t i = 0; i < cluster.server_count; ++i)
+    if (plan.run->hosts[i].has_exited) servers.insert(i);
+  return servers;
+}
+
+/// Discards what the run has reported so far.
+void start_again(const RunSettings& settings, const char* reason) {
+  if (settings.trace) settings.trace(fmt::format("the run starts again, {}", reason));
+  discard_reported_run();
+  if (settings.record != nullptr) settings.record->clear();
+  if (!settings.core_directory.empty() && settings.core_host.empty())
+    remove_core_files(settings.core_directory);
+}
+
 /// A program that reads its own code can see breakpoints. So a run that has set any is made again if it fails
 /// or leaves core files, with the same holds but with debug registers instead. A failure counts only if it
 /// comes back.
@@ -451,12 +478,21 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
       wants_member_stops(cluster, settings) && bears_member_stops(scenario, cluster, settings, state)
           ? RunStyle::MemberStops::Judged
           : RunStyle::MemberStops::None;
+  const auto endings = [&] { return state.ending_services ? &*state.ending_services : nullptr; };
   RunHolds::Script script;
   std::optional<Violation> first_failure;
   {
     ProgramPlan first;
-    RunResult result = perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops},
-                               state.stacks, first);
+    RunResult result =
+        perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops, endings()},
+                state.stacks, first);
+    if (first.run->endings.has_guessed) {
+      first = {};
+      state.ending_services = find_ending_services(scenario, cluster, settings, state);
+      start_again(settings, "after a run without faults has shown which services end by themselves");
+      result = perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops, endings()},
+                       state.stacks, first);
+    }
     if (!first.run->holds.has_changed_code()) return result;
     script = first.run->holds.script();
     first_failure = result.violation;
@@ -468,14 +504,11 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
         (!result.violation || (is_trial && (settings.record == nullptr || !is_small))))
       return result;
   }
-  if (settings.trace) settings.trace("the run starts again, without breakpoints in the code");
-  discard_reported_run();
-  if (settings.record != nullptr) settings.record->clear();
-  if (!settings.core_directory.empty() && settings.core_host.empty())
-    remove_core_files(settings.core_directory);
+  start_again(settings, "without breakpoints in the code");
   ProgramPlan second;
-  RunResult result = perform({scenario, cluster, settings, state.directories, nullptr, &script, stops},
-                             state.stacks, second);
+  RunResult result =
+      perform({scenario, cluster, settings, state.directories, nullptr, &script, stops, endings()},
+              state.stacks, second);
   if (first_failure && !first_failure->is_known && !result.violation && result.unknown.empty())
     result.unknown = single_line(fmt::format(
         "a failure vanished when the run was repeated without breakpoints in the code; if the program reads "

@@ -256,9 +256,9 @@ class Compose(ComposeTest):
         self.image()
         for service, says in (({"network_mode": "host"}, "`network_mode` of db"),
                               ({"privileged": True}, "`privileged` of db"),
-                              ({"cap_add": ["NET_ADMIN"], "tty": True}, r"`cap_add` of db \(NET_ADMIN\), `tty` of db"),
+                              ({"cap_add": ["NET_ADMIN"], "pid": "host"},
+                               r"`cap_add` of db \(NET_ADMIN\), `pid` of db"),
                               ({"volumes": ["/run/a.sock:/a.sock"]}, "a.sock is a socket"),
-                              ({"volumes": ["own:/v"], "scale": 2}, "`volumes` of db-1 and db-2"),
                               ({"volumes": ["outer:/v"]}, "`volumes.outer.external` of db"),
                               ({"volumes": ["own:/proc/v"]}, "nothing can be mounted at /proc/v"),
                               ({"build": ".", "image": "unbuilt"}, "docker compose build db"),
@@ -282,7 +282,7 @@ class Antithesis(ComposeTest):
     def test_commands_follow_the_rules(self):
         def driver(kind, condition):
             return (f"set -e; test -e /first; {condition}; touch /running/{kind}-$$ /ran-{kind};"
-                    f" wget -T 1 -qO /dev/null db/etc/group || true; sleep 1; rm /running/{kind}-$$")
+                    f" timeout 1 wget -qO /dev/null db/etc/group || true; sleep 1; rm /running/{kind}-$$")
         commands = {"first_a": "set -e; test -e /complete -a ! -e /first; sleep 2; mkdir /first /running",
                     "parallel_driver_a": driver(
                         "parallel", "test -z \"$(ls /running | grep -v parallel)\" -a ! -e /ran-singleton"),
@@ -304,7 +304,6 @@ class Antithesis(ComposeTest):
             ({"t/parallel_driver_a": "true"}, {"start": "true"}, 1, "no program sent setup_complete"),
             ({"t/parallel_driver_a": "true", "t/first_a": "sleep inf"}, {}, 1, "t/first_a did not end"),
             ({"t/singleton_driver_a": "sleep inf"}, {}, 2, "t/singleton_driver_a was cut short"),
-            ({"t/first_a": "true"}, {}, 65, "neither a driver nor an anytime command"),
         ):
             with self.subTest(says):
                 self.templates(commands, verb="run", code=code, says=says, **options)

@@ -79,8 +79,9 @@ class OwnFiles(ServerTest):
         super().setUp()
         self.cache = self.directory / "cache"
         self.environment |= {"PAWL_SIM_CACHE": str(self.cache), "PATH": f"{self.directory}:{os.environ['PATH']}"}
-        for name, text in ("skopeo", SKOPEO), ("image.tar", ""), ("endless.sh", ENDLESS):
+        for name, text in ("skopeo", SKOPEO), ("manifest.json", "[{}]"), ("endless.sh", ENDLESS):
             self.write(name, text).chmod(0o755)
+        subprocess.run(["tar", "-cf", "image.tar", "manifest.json"], cwd=self.directory, check=True)
 
     def write(self, name, text):
         path = self.directory / name

@@ -422,4 +422,19 @@ def thread_settings():
             call(158, 0x1004, ctypes.byref(base)), base.value, call(135, 0xffffffff) & 0xff)
 
 
+@case
+def change_of_root():
+    open("plain", "w").close()
+    return call(161, b"absent"), call(161, b"plain")
+
+
+@case
+def seccomp_filters():
+    """Elasticsearch makes these calls, and does not start unless they end as on Linux."""
+    allow_all = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0x7fff0000))
+    program = struct.pack("HP", 1, ctypes.addressof(allow_all))
+    return (call(317, 1, 0x7ffffff0, 0), call(317, 1, 1, 0), call(PRCTL, 22, 9, 0), call(PRCTL, 22, 2, 0),
+            call(PRCTL, 38, 1, 0, 0, 0), call(317, 1, 1, program), call(PRCTL, 22, 2, program), call(PRCTL, 21))
+
+
 run(CASES)

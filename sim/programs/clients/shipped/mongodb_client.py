@@ -2,6 +2,7 @@
 # Names: mongodb
 # Workloads: set register delete-register counter unique-ids
 # Port: 27017
+# Login: --user $MONGO_INITDB_ROOT_USERNAME --password $MONGO_INITDB_ROOT_PASSWORD
 # Needs: pymongo, Debian's python3-pymongo or conda-forge's pymongo
 
 import argparse
@@ -24,6 +25,7 @@ class MongoDb(Client):
         options, concern = self.options, self.options.write_concern
         hosts = SERVERS if options.replica_set else [server]
         settings = {"replicaSet": options.replica_set} if options.replica_set else {}
+        settings |= {"username": options.user, "password": options.password} if options.user else {}
         journal = concern == "majority" if options.journal is None else options.journal
         self.database = pymongo.MongoClient(
             [f"{host}:{options.port}" for host in hosts], w=int(concern) if concern.isdigit() else concern,
@@ -83,6 +85,8 @@ class MongoDb(Client):
 
 
 parser = new_parser(__doc__, 27017)
+parser.add_argument("--user")
+parser.add_argument("--password")
 parser.add_argument("--replica-set", help="its name")
 parser.add_argument("--write-concern", default="majority", help="majority, or a number of members")
 parser.add_argument("--journal", action=argparse.BooleanOptionalAction,

@@ -2,6 +2,10 @@
 # Names: mysql mariadb
 # Workloads: list-append register cas-register delete-register set counter unique-ids queue lock bank
 # Port: 3306
+# Login: --password $MARIADB_ROOT_PASSWORD
+# Login: --password $MYSQL_ROOT_PASSWORD
+# Login: --user $MARIADB_USER --password $MARIADB_PASSWORD --database $MARIADB_DATABASE
+# Login: --user $MYSQL_USER --password $MYSQL_PASSWORD --database $MYSQL_DATABASE
 # Needs: pymysql, Debian's python3-pymysql or conda-forge's pymysql
 
 from typing import Any

@@ -2,6 +2,10 @@
 # Names: postgres
 # Workloads: list-append register cas-register delete-register set counter unique-ids queue lock bank
 # Port: 5432
+# Login: --user $POSTGRES_USER --password $POSTGRES_PASSWORD
+# Login: --user postgres --password $POSTGRES_PASSWORD
+# Login: --user $POSTGRES_USER
+# Login: --user postgres
 # Needs: psycopg2, Debian's python3-psycopg2 or conda-forge's psycopg2
 
 from __future__ import annotations

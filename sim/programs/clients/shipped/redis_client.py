@@ -2,6 +2,7 @@
 # Names: redis
 # Workloads: register cas-register delete-register set counter unique-ids queue lock bank list-append kafka
 # Port: 6379
+# Login: --password $REDIS_PASSWORD
 
 from __future__ import annotations
 
@@ -39,15 +40,25 @@ class ResponseError(Exception):
 class Node:
     """A connection. It never retries, because that could apply a write twice."""
 
-    def __init__(self, host: str, port: int) -> None:
+    def __init__(self, host: str, port: int, password: str | None) -> None:
         # A name that is no bytes would load the tables of Unicode.
         self.socket = socket.create_connection((host.encode(), port))  # type: ignore[arg-type]
         self.replies: Any = self.socket.makefile("rb", 1 << 16)
         try:
+            if password:
+                self.log_in(password)
             self("PING")
         except BaseException:
             self.close()
             raise
+
+    def log_in(self, password: str) -> None:
+        try:
+            self("AUTH", password)
+        except ResponseError as error:
+            # A Sentinel often has no password, although its servers do.
+            if "without any password" not in str(error):
+                raise
 
     def close(self) -> None:
         self.replies.close()
@@ -126,7 +137,7 @@ class Redis(Client):
 
     def node_at(self, address: tuple[str, int]) -> Node:
         if address not in self.connections:
-            self.connections[address] = Node(*address)
+            self.connections[address] = Node(*address, self.options.password)
         return self.connections[address]
 
     def connect(self, server: str) -> None:
@@ -246,6 +257,7 @@ class Redis(Client):
 
 
 parser = new_parser(__doc__, 6379)
+parser.add_argument("--password")
 parser.add_argument("--sentinel", metavar="NAME", help="ask the server's Sentinel for the primary of this name")
 parser.add_argument("--sentinel-port", type=int, default=26379)
 parser.add_argument("--cluster", action="store_true", help="spread the keys over the cluster of the server")
