@@ -368,7 +368,10 @@ std::optional<std::size_t> RunPhases::first_unfinished_host(HostSetup::Role role
 }
 
 Duration RunPhases::time_of(const HostSetup& host) const {
-  if (phase_ == Phase::Starting || phase_ == Phase::Recovering) return run_.times.recovery;
+  if (phase_ == Phase::Starting) return run_.times.recovery + host.health_time;
+  // A service may have to show that it keeps running.
+  if (phase_ == Phase::Recovering)
+    return run_.times.recovery + (host.service.name.empty() ? Duration{} : kHealthyRunTime);
   return phase_ == Phase::Stopping ? run_.times.command() : host.time_limit.value_or(run_.times.command());
 }
 
