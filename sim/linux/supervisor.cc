@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <set>
 #include <utility>
@@ -63,6 +64,11 @@ std::optional<SwitchPoint> switch_point_before(const Tracee& thread) {
   }
 }
 
+bool looks_up_file(const Tracee& thread) {
+  constexpr std::array kCalls{SYS_openat, SYS_stat, SYS_lstat, SYS_newfstatat, SYS_access, SYS_readlink};
+  return std::ranges::count(kCalls, thread.call()) > 0;
+}
+
 bool is_halted(const Thread& thread) { return thread.group->is_stopped || thread.group->is_killed; }
 
 class Supervisor final : public Process {
@@ -106,6 +112,7 @@ class Supervisor final : public Process {
   std::int64_t next_deadline();
   void run(Thread& thread);
   void announce(const Thread& thread);
+  void note_hand_over(Thread& worker);
   bool holds_back(Thread& thread);
   SiteAnswer visit_site(Thread& thread);
   bool interrupts_spin();
@@ -264,6 +271,7 @@ void Supervisor::run(Thread& thread) {
       return;
     const SiteAnswer at_site = visit_site(thread);
     if (at_site.ends_step) return;
+    if (thread.last_call == SYS_sched_yield && looks_up_file(thread)) note_hand_over(thread);
     const std::int64_t call = thread.last_call = thread.call();
     announce(thread);
     calls_.add(thread, clock_.now());
@@ -285,6 +293,14 @@ void Supervisor::run(Thread& thread) {
 void Supervisor::announce(const Thread& thread) {
   host_.running({thread.group->pid, thread.group->program, thread.id, thread.name,
                  thread.last_call < 0 ? std::string_view() : known_call_name(thread.last_call)});
+}
+
+/// Erlang's threads pass each call on a file to another thread and back, and yield while they wait. They are
+/// not idle, so their pauses must not grow.
+void Supervisor::note_hand_over(Thread& worker) {
+  for (Thread& other : threads_.alert())
+    if (&other != &worker && other.group == worker.group && other.last_call == SYS_sched_yield)
+      other.idle_polls = worker.idle_polls = 0;
 }
 
 bool Supervisor::holds_back(Thread& thread) {

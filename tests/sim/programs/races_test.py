@@ -52,6 +52,10 @@ class Quick(RaceTest):
                 subprocess.run([built("threads"), case], check=True, cwd=self.directory)
                 self.sim(f"run {self.scenario(case)} --holds 100 --runs 6 --rerun-every 2", says=HELD)
 
+    def test_threads_that_yield_while_they_pass_work_are_not_idle(self):
+        program = built("hand_over", HERE / "races/hand_over.c")
+        self.sim(f"run {self.scenario('hand_over', program)} --holds 0 --runs 2")
+
     def test_a_failure_that_vanishes_is_unknown(self):
         self.sim(f"run {self.scenario('own_code')} --holds 100 --runs 3 --rerun-every 2", code=2,
                  says="(?s) 0 violations.*UNKNOWN: seed 1: a failure vanished .*--holds 0")
