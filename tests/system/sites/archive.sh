@@ -9,7 +9,8 @@ follow() {
   mkdir -p bucket
   # shellcheck disable=SC2016
   pawl backup archive --follow --keep 1s --prune 'rm -f "bucket/$PAWL_BACKUP_NAME"' \
-    --upload 'cp "$PAWL_BACKUP_FILE" copy && sync copy && mv copy "bucket/$PAWL_BACKUP_NAME" && sync bucket' &
+    --upload 'copy=$PAWL_BACKUP_NAME.copy && cp "$PAWL_BACKUP_FILE" "$copy" && sync "$copy" &&
+      mv "$copy" "bucket/$PAWL_BACKUP_NAME" && sync bucket' &
   archiver=$!
   sleep 4
   pawl set round "$1"
