@@ -2,12 +2,12 @@
 
 const { createClient } = require("@node-redis/client");
 const { deliver, serveChat } = require("./chat.cjs");
-const { report } = require("./service.cjs");
+const { report, retry } = require("./service.cjs");
 
 async function main() {
   const [publisher, subscriber] = [1, 2].map(() => createClient({ url: "redis://redis" }).on("error", report));
   await Promise.all([publisher.connect(), subscriber.connect()]);
-  await subscriber.subscribe("chat", deliver);
+  await retry(() => subscriber.subscribe("chat", deliver));
   serveChat((message) => publisher.publish("chat", message));
 }
 
