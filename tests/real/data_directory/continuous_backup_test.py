@@ -221,7 +221,7 @@ class Long(ArchiveTest):
         archiver.stop()
         self.assertEqual(self.pawld("restore", "--check", archiver.directory).count("It covers"), 2)
         self.assertRegex(self.refusal(archiver.directory, "--until", inside, status=65), "hole.*last good moment")
-        self.assertEqual(int(self.export(archiver.directory)["large"]), 299)
+        self.assertEqual(self.export(archiver.directory)["large"].lstrip("0"), "299")
 
     def test_retention_reaches_the_copies_and_breaks_no_chain(self):
         cluster = self.started(1)
