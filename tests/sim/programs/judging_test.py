@@ -139,7 +139,7 @@ export needed; exec busybox nc -ll -p 80 -e sh -c 'read -r _
 for peer in n0 n1 n2; do
   [ $peer = $HOST ] || ! busybox wget -q -O /dev/null $peer:81/group || needed=$((needed - 1))
 done
-[ $needed -gt 0 ] || echo "{\\"type\\": \\"ok\\", \\"value\\": \\"$(busybox cat /proc/sys/kernel/random/uuid)\\"}"'
+[ $needed -gt 0 ] || echo "{\\"type\\": \\"ok\\", \\"value\\": \\"$HOST-$PAWL_START-$$\\"}"'
 """
 
 
