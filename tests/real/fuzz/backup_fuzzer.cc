@@ -30,7 +30,7 @@ void fuzz(std::string_view bytes) {
   if (::write(descriptor, file.data(), file.size()) != static_cast<ssize_t>(file.size())) std::abort();
   ValueSpill spill(ValueSpill::temporary_directory());
   const auto replayed = replay_backup("/proc/self/fd/" + std::to_string(descriptor), spill);
-  if (replayed ? !replayed->contents.is_complete() : replayed.error().what.empty()) std::abort();
+  if (replayed ? replayed->states.empty() : replayed.error().what.empty()) std::abort();
   ::close(descriptor);
 }
 
