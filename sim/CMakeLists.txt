@@ -1,6 +1,7 @@
 # The simulator: virtual time, faulty network and disks, clients as fibers, searches, pages. It knows no system under test.
 find_package(Boost 1.74 REQUIRED COMPONENTS context)
 find_package(fmt REQUIRED)
+find_package(nlohmann_json REQUIRED)
 
 # The timeline page is joined from its parts at build time.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/evidence/page)
@@ -18,12 +19,12 @@ find_package(Threads REQUIRED)
 pawl_library(pawl_sim
   choice/recording.cc choice/stream.cc
   client/fiber.cc client/session.cc
-  evidence/evidence.cc evidence/named_values.cc
+  evidence/evidence.cc evidence/failure_record.cc evidence/minimal_story.cc evidence/named_values.cc
   evidence/plots.cc evidence/stacks.cc evidence/timeline.cc ${CMAKE_BINARY_DIR}/sim/evidence/timeline.html.inc
   system/small_bounds.cc
   isolation/isolate.cc isolation/remote_run.cc isolation/shared_log.cc isolation/worker.cc
   oracle/campaign_counts.cc oracle/counts.cc oracle/findings.cc oracle/history_check.cc
-  run/coverage_report.cc run/determinism.cc run/site_faults.cc base/secrets.cc base/strings.cc base/subprocess.cc base/user_files.cc
+  run/coverage_report.cc run/determinism.cc run/origin.cc run/site_faults.cc base/secrets.cc base/strings.cc base/subprocess.cc base/user_files.cc
   run/campaign.cc oracle/floors.cc run/marks.cc run/performance.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hold_places.cc search/hush.cc search/minimize.cc search/reduce.cc
   search/saved_faults.cc search/shorten.cc search/smallest.cc search/trials.cc
@@ -32,6 +33,8 @@ pawl_library(pawl_sim
   base/event_queue.cc world/fault_text.cc world/links.cc world/message_census.cc world/nemesis.cc world/nemesis_absences.cc
   world/traps.cc
   LIBS pawl_search pawl_base pawl_marks pawl_checker pawl_checker_page Boost::context fmt::fmt Threads::Threads)
+# It has only headers, so nobody who links this library needs it.
+target_link_libraries(pawl_sim PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 # What every event passes through is one file to the compiler, which then can join it.
 if(NOT CMAKE_UNITY_BUILD)

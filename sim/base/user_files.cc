@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/digest.h"
 #include "core/unicode/decoder.h"
 
 namespace pawl::sim {
@@ -113,9 +114,23 @@ bool is_result(const std::string& path) {
   });
 }
 
+std::string content_hash(const std::string& path) {
+  Hasher hasher;
+  std::string piece(1U << 16U, '\0');
+  std::ifstream file(path, std::ios::binary);
+  while (file.read(piece.data(), std::ssize(piece)) || file.gcount() > 0)
+    hasher.add(std::string_view(piece.data(), static_cast<std::size_t>(file.gcount())));
+  const Digest digest = hasher.finish();
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
 std::expected<std::string, std::string> read_input(const std::string& path, const InputKind& kind) {
-  const auto refuse = [&](std::string_view why) { return std::unexpected(fmt::format("{}: {}", path, why)); };
   if (std::string complaint = claim_input(path); !complaint.empty()) return std::unexpected(complaint);
+  return read_text_file(path, kind);
+}
+
+std::expected<std::string, std::string> read_text_file(const std::string& path, const InputKind& kind) {
+  const auto refuse = [&](std::string_view why) { return std::unexpected(fmt::format("{}: {}", path, why)); };
   std::ifstream file(path, std::ios::binary);
   if (!file) return refuse("cannot be read; check the path");
   const std::uint64_t size_max = kind.mib_max << 20U;

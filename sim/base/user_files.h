@@ -35,5 +35,10 @@ struct InputKind {
 
 /// Claims a text file, which may be a pipe, and reads it as UTF-8.
 std::expected<std::string, std::string> read_input(const std::string& path, const InputKind& kind);
+/// The same without the claim, for a file that the command may write again.
+std::expected<std::string, std::string> read_text_file(const std::string& path, const InputKind& kind);
+
+/// A digest of the file's bytes, in hexadecimal.
+std::string content_hash(const std::string& path);
 
 }  // namespace pawl::sim

@@ -28,7 +28,7 @@ CauseCurve curve_of(const Cause& cause) {
 ExitCode cause(const Subject& subject, FailingRun& asked) {
   const auto found = find(subject, asked);
   if (!found) return kDamaged;
-  asked.invocation.arguments = found->scenario.arguments;
+  if (found->scenario.origin.failure == RunOrigin::Failure::Lost) return kUnknown;
   end_work_on_signals();
   if (!is_repeatable(asked, *found)) return is_interrupted() ? interrupted_code() : kViolation;
   CauseSettings settings;

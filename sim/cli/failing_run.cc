@@ -34,12 +34,13 @@ std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
   return options;
 }
 
-std::optional<Found> find(const Subject& subject, const FailingRun& run) {
+std::optional<Found> find(const Subject& subject, FailingRun& run) {
   auto scenario = subject.read(run.invocation.scenario);
   if (!scenario) {
     complain(scenario.error());
     return std::nullopt;
   }
+  run.invocation.arguments = scenario->arguments;
   Trial start{run.seed, nullptr, std::nullopt};
   if (!run.invocation.choices.empty()) {
     auto list = read_choices(run.invocation.choices);
@@ -49,13 +50,15 @@ std::optional<Found> find(const Subject& subject, const FailingRun& run) {
     }
     start.choices = std::make_shared<const ChoiceList>(std::move(*list));
   } else {
-    follow_saved_failure(stdout, *scenario, run.isolation, run.invocation.oracles_off);
+    follow_saved_failure(stdout, *scenario, run.isolation, run.invocation);
   }
+  run.invocation.origin = scenario->origin;
   scenario->runs = isolate(scenario->runs, run.jobs + 1, run.isolation);
   return Found{std::move(*scenario), std::move(start)};
 }
 
 bool is_repeatable(const FailingRun& run, const Found& found) {
+  if (found.scenario.origin.failure == RunOrigin::Failure::Unchanged) return true;
   RunSettings settings;
   settings.seed = run.seed;
   settings.choices = found.start.choices.get();

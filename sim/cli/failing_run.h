@@ -27,12 +27,13 @@ struct FailingRun {
 /// The options that name it.
 std::vector<Option> options_of(FailingRun& run, const Subject& subject);
 
-/// The scenario, and the run itself. A word on standard error, and nothing, if one cannot be read.
+/// The scenario, and the run itself. A word on standard error, and nothing, if one cannot be read. This
+/// completes the invocation.
 struct Found {
   ScenarioFile scenario;
   Trial start;
 };
-std::optional<Found> find(const Subject& subject, const FailingRun& run);
+std::optional<Found> find(const Subject& subject, FailingRun& run);
 
 /// Whether the run is the same each time, as every search requires. Prints the violation if it is not.
 bool is_repeatable(const FailingRun& run, const Found& found);

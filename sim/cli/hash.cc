@@ -10,6 +10,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/options.h"
 #include "sim/cli/run_limit.h"
+#include "sim/cli/saved_failure.h"
 #include "sim/run/campaign.h"
 
 namespace pawl::sim {
@@ -65,6 +66,7 @@ ExitCode hash(const Subject& subject, const AskedToHash& asked) {
     complain(scenario.error());
     return kDamaged;
   }
+  take_recorded_choices(*scenario);
   scenario->runs =
       with_run_limit(isolate(scenario->runs, asked.campaign.job_count, asked.isolation), std::nullopt);
   if (asked.shows_checkpoints || asked.last_event != 0) return hash_checkpoints(asked, *scenario);

@@ -45,7 +45,7 @@ std::string regression_text(const ScenarioFile& scenario, const Minimized& minim
 }  // namespace
 
 std::string minimal_folder(const FailingRun& run) {
-  return evidence_folder(run.invocation, run.seed, run.evidence.folder, "-minimal").string();
+  return evidence_folder(run.invocation, run.seed, run.evidence.folder, kMinimalSuffix).string();
 }
 
 ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found, const std::string& save) {
@@ -76,17 +76,13 @@ ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found
   if (run.evidence.is_unwanted) return kViolation;
   const fs::path folder = minimal_folder(run);
   const fs::path file = folder / (folder.filename().string() + ".textproto");
-  Invocation invocation = run.invocation;
-  invocation.scenario = file.string();
-  invocation.choices.clear();
-  invocation.arguments.clear();
-  invocation.at_site.clear();
   RunSettings smallest;
+  smallest.seed = run.seed;
   smallest.choices = &minimized->smallest.choices;
   smallest.oracles_off = run.invocation.oracles_off;
-  const std::string written =
-      leave_evidence(out, settings.trials.source(), smallest, invocation,
-                     {folder.string(), run.evidence.is_unwanted}, {to_text(minimized->smallest.choices), {}});
+  const Invocation invocation = with_evidence(run.invocation, {folder.string()});
+  const std::string written = leave_evidence(out, settings.trials.source(), smallest, invocation,
+                                             {folder.string()}, {to_text(minimized->smallest.choices), {}});
   if (written.empty()) return kViolation;
   if (!write_file(file.string(), regression_text(found.scenario, *minimized, file))) return kCannotWrite;
   fmt::print(out, "  replay: {}\n", replay_command(invocation, smallest.seed));

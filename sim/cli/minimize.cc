@@ -40,7 +40,7 @@ ExitCode leave_test_of_core(const Subject& subject, const AskedToMinimize& asked
 ExitCode minimize_run(const Subject& subject, AskedToMinimize& asked) {
   const auto found = find(subject, asked.run);
   if (!found) return kDamaged;
-  asked.run.invocation.arguments = found->scenario.arguments;
+  if (found->scenario.origin.failure == RunOrigin::Failure::Lost) return kUnknown;
   end_work_on_signals();
   if (!is_repeatable(asked.run, *found)) return is_interrupted() ? interrupted_code() : kViolation;
   ExitCode code = leave_minimal(stdout, asked.run, *found, asked.save);

@@ -17,6 +17,7 @@
 #include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/help.h"
+#include "sim/cli/named_failure.h"
 #include "sim/cli/verbs.h"
 
 namespace pawl::sim {
@@ -75,7 +76,23 @@ void raise_descriptor_limit() {
   setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-ExitCode perform(const Verb& verb) {
+GivenOptions given_options(CLI::App& command) {
+  return {[&command](const std::string& name) { return command.get_option(name)->count() > 0; },
+          [&command](const std::string& name, const std::string& value) -> std::string {
+            try {
+              command.get_option(name)->add_result(value)->run_callback();
+              return {};
+            } catch (const CLI::Error& error) {
+              return error.what();
+            }
+          }};
+}
+
+ExitCode perform(const Verb& verb, CLI::App& command) {
+  if (const std::string complaint = open_named_failure(verb, given_options(command)); !complaint.empty()) {
+    complain(complaint);
+    return kDamaged;
+  }
   for (const Option& option : verb.options) {
     if (!option.is_output) continue;
     const std::string complaint = claim_output(option.name, *std::get<std::string*>(option.place));
@@ -98,6 +115,7 @@ int simulate(const Subject& subject, int argc, char** argv) {
     return std::ranges::count(subject.verbs, verb.name, &Verb::name) != 0;
   });
   verbs.insert(verbs.end(), subject.verbs.begin(), subject.verbs.end());
+  std::ranges::for_each(verbs, accept_failures);
   std::vector<CLI::App*> commands;
   const std::string program = std::filesystem::path(argv[0]).filename();
   for (const Verb& verb : verbs) {
@@ -119,7 +137,7 @@ int simulate(const Subject& subject, int argc, char** argv) {
   raise_descriptor_limit();
   try {
     for (std::size_t i = 0; i < verbs.size(); ++i)
-      if (commands[i]->parsed()) return perform(verbs[i]);
+      if (commands[i]->parsed()) return perform(verbs[i], *commands[i]);
   } catch (const std::system_error& error) {
     complain(std::string(error.what()) + "; try fewer --jobs, or --in-process");
     return kUnknown;

@@ -40,7 +40,8 @@ BadRun read_bad_run(const json& in) {
              .thin = in.value("thin", ""),
              .evidence = in.value("evidence", ""),
              .at_site = in.value("at_site", ""),
-             .oracles_off = in.value("oracles_off", "")};
+             .oracles_off = in.value("oracles_off", ""),
+             .expected = in.value("expect", "")};
   if (in.contains("oracle"))
     run.violation = Violation{.oracle = in.at("oracle").get<std::string>(),
                               .detail = in.at("detail").get<std::string>(),

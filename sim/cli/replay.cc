@@ -70,15 +70,20 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
     fmt::print("run passed\n");
     return kWell;
   }
-  tell_verdict(stdout, asked.invocation, result);
-  if (!result.violation) {
-    if (result.unknown.empty())
+  if (!result.violation || is_nondeterministic(result)) {
+    tell_verdict(stdout, asked.invocation, result);
+    if (!result.violation && result.unknown.empty())
       fmt::print("  this run had too little activity to pass; a campaign may have up to {} % of such runs\n",
                  kThinPercentMax);
-    return kUnknown;
+    return result.violation ? kViolation : kUnknown;
   }
-  if (is_nondeterministic(result)) return kViolation;
-  leave_evidence(stdout, runner, settings, asked.invocation, place(), {});
+  const RunOrigin& origin = asked.invocation.origin;
+  const EvidencePlace own = place();
+  tell_verdict(stdout, with_evidence(asked.invocation, own), result);
+  if (origin.failure == RunOrigin::Failure::Unchanged && own.folder == origin.evidence)
+    tell_evidence(stdout, {}, own);
+  else
+    leave_evidence(stdout, runner, settings, asked.invocation, own, {});
   return kViolation;
 }
 
@@ -147,12 +152,16 @@ ExitCode replay(const Subject& subject, AskedToReplay& asked) {
     complain("--stop-at-step cannot be combined with --save-choices, --save-sparse, --history or --report");
     return kUsage;
   }
-  if (settings.choices == nullptr)
-    follow_saved_failure(stdout, *scenario, asked.isolation, settings.oracles_off);
+  if (settings.choices == nullptr) follow_saved_failure(stdout, *scenario, asked.isolation, asked.invocation);
+  asked.invocation.origin = scenario->origin;
   if (asked.last_step) return stop_early(asked, *scenario, settings);
   const RunnerSource source = isolate(scenario->runs, 2, asked.isolation);
-  const RunResult result = with_determinism_check(with_run_limit(source, std::nullopt),
-                                                  [](std::uint64_t) { return true; })()(settings);
+  const RunnerSource limited = with_run_limit(source, std::nullopt);
+  // A run that has the hash of its evidence has been repeated already.
+  const RunResult result =
+      (scenario->origin.failure == RunOrigin::Failure::Unchanged
+           ? limited
+           : with_determinism_check(limited, [](std::uint64_t) { return true; }))()(settings);
   if (result.was_interrupted) {
     tell_verdict(stdout, asked.invocation, result);
     return kUnknown;

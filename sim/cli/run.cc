@@ -138,8 +138,8 @@ class Campaign {
     if (scenario.text_with)
       report_.scenario_hash = fmt::format(
           "{:016x}", Hasher{}.add(scenario.text_with({}) + identity_of(asked.each_site)).finish().low);
-    saved_failure_note_ =
-        follow_saved_failure(asked.out, scenario_, asked.isolation, asked.campaign.oracles_off);
+    saved_failure_note_ = follow_saved_failure(asked.out, scenario_, asked.isolation, report_.invocation);
+    report_.invocation.origin = scenario_.origin;
     // The spare runner repeats failures and makes their evidence.
     scenario_.runs =
         isolate(scenario_.runs, asked.campaign.job_count * (asked.minimizes ? 2 : 1) + 1, asked.isolation);
@@ -351,12 +351,13 @@ class Campaign {
     const bool is_kept = result.violation && kept_[kind_of_failure(result)]++ < evidence_max(result);
     if (bad.is_known() && !is_kept) return;
     const bool is_examined = is_kept && !is_nondeterministic(result);
+    const EvidencePlace place = place_of(
+        invocation, result.seed, {asked_.evidence.folder, !is_examined || asked_.evidence.is_unwanted});
     if (bad.is_known() || (result.violation ? violations_ : others_)++ < kToldMax || is_kept)
-      tell_verdict(asked_.out, invocation, result, is_examined && !asked_.evidence.is_unwanted);
+      tell_verdict(asked_.out, with_evidence(invocation, place), result, !place.is_unwanted);
     else
       ++untold_;
     if (is_examined) {
-      const EvidencePlace place = place_of(invocation, result.seed, asked_.evidence);
       RunSettings settings = settings_of_seed(result.seed);
       settings.oracles_off = attempt.oracles_off;
       bad.evidence = evidence ? tell_evidence(asked_.out, *evidence, place)

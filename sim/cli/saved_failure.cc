@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <optional>
@@ -12,6 +13,7 @@
 #include "core/unicode/decoder.h"
 #include "sim/base/strings.h"
 #include "sim/cli/interrupt.h"
+#include "sim/cli/named_failure.h"
 #include "sim/cli/run_limit.h"
 #include "sim/cli/search_progress.h"
 #include "sim/search/saved_faults.h"
@@ -64,6 +66,104 @@ void replace_own_run(ScenarioFile& scenario, Run run) {
   };
 }
 
+void make_own_run(ScenarioFile& scenario, const Trial& trial) {
+  scenario.origin.has_own_choices = true;
+  replace_own_run(scenario, [trial](const Runner& runner, RunSettings settings) {
+    const std::uint64_t seed = std::exchange(settings.seed, trial.seed);
+    settings.choices = trial.choices.get();
+    RunResult result = runner(settings);
+    result.seed = seed;
+    return result;
+  });
+}
+
+void make_unknown_unless_violated(ScenarioFile& scenario, const std::string& doubt) {
+  replace_own_run(scenario, [doubt](const Runner& runner, const RunSettings& settings) {
+    RunResult result = runner(settings);
+    if (!result.violation && result.unknown.empty()) result.unknown = doubt;
+    return result;
+  });
+}
+
+Trials trials_of_scenario(const ScenarioFile& scenario, const Isolation& isolation,
+                          const Invocation& invocation) {
+  return Trials({.source = with_run_limit(isolate(scenario.runs, 1, isolation), std::nullopt),
+                 .oracles_off = invocation.oracles_off,
+                 .spent = [] { return is_interrupted() ? 1.0 : 0.0; }});
+}
+
+std::optional<Trial> search_with_progress(Trials& trials, const ChoiceList& choices,
+                                          const std::function<bool(const Violation&)>& is_sought) {
+  SearchProgress progress;
+  return search_around(trials, choices, is_sought, [&](std::size_t done, std::size_t count) {
+    progress.set_words("searching the runs close to the failure");
+    progress.show(static_cast<double>(done) / static_cast<double>(count));
+  });
+}
+
+std::string changes_sentence(const FailureRecord& record, const RunInputs& now) {
+  constexpr std::size_t kNamedMax = 5;
+  if (record.expected.value().inputs == digest_of_inputs(now))
+    return "No recorded file has changed, so a library, another file or a flag must differ.";
+  if (record.inputs.empty())
+    return "The scenario, one of its programs, the simulator or the CPU has changed.";
+  std::set<std::string> changed;
+  for (const auto& [name, digest] : now)
+    if (!record.inputs.contains(name) || record.inputs.at(name) != digest) changed.insert(name);
+  for (const auto& [name, digest] : record.inputs)
+    if (!now.contains(name)) changed.insert(single_line(name));
+  std::vector<std::string> names(changed.begin(), changed.end());
+  if (names.size() > kNamedMax) {
+    names.resize(kNamedMax);
+    names.push_back(fmt::format("and {} more", changed.size() - kNamedMax));
+  }
+  return fmt::format("Changed since then: {}.", fmt::join(names, ", "));
+}
+
+std::string follow_named_failure(std::FILE* out, ScenarioFile& scenario, const Isolation& isolation,
+                                 const Invocation& invocation) {
+  const FailureRecord& record = named_failure().record;
+  const ExpectedFailure& expected = record.expected.value();
+  const auto is_sought = [&](const Violation& violation) { return expected.matches(violation); };
+  Trials trials = trials_of_scenario(scenario, isolation, invocation);
+  Recording recording;
+  const RunResult own = trials.record({record.seed, nullptr, std::nullopt}, recording);
+  if (own.is_unsupported || own.was_interrupted || is_interrupted()) return {};
+  const RunInputs inputs = scenario.origin.inputs();
+  if (own.violation && is_sought(*own.violation)) {
+    const bool is_unchanged = hash_text(own) == record.hash && inputs == record.inputs;
+    scenario.origin.failure = is_unchanged ? RunOrigin::Failure::Unchanged : RunOrigin::Failure::Found;
+    return {};
+  }
+
+  const std::string change = fmt::format("this run no longer has its violation of `{}`. {}", expected.oracle,
+                                         changes_sentence(record, inputs));
+  fmt::print(out, "note: {}\n", change);
+  std::fflush(out);
+  const std::optional<Trial> found =
+      search_with_progress(trials, record.choices.value_or(sparse_list(recording)), is_sought);
+  if (is_interrupted()) return {};
+  scenario.origin.failure = found ? RunOrigin::Failure::Found : RunOrigin::Failure::Lost;
+  std::string outcome = "A run close to it does, and takes its place.";
+  if (found) {
+    make_own_run(scenario, *found);
+  } else {
+    Invocation campaign = invocation;
+    if (const auto site = std::ranges::find(record.options, "--at-site"); site != record.options.end()) {
+      campaign.at_site = *(site + 1);
+      const std::string option = " --at-site " + shell_word(campaign.at_site);
+      if (const std::size_t at = campaign.arguments.find(option); at != std::string::npos)
+        campaign.arguments.erase(at, option.size());
+    }
+    outcome = fmt::format("Neither do {} runs close to it. To show that the bug is fixed, run `{}`.",
+                          trials.run_count() - 1, campaign_command(campaign));
+    make_unknown_unless_violated(scenario,
+                                 "the failure is gone, but one run cannot show that the bug is fixed");
+  }
+  fmt::print(out, "note: {}\n", outcome);
+  return fmt::format("{} {}", change, outcome);
+}
+
 }  // namespace
 
 std::string saved_failure_header(const Minimized& minimized) {
@@ -75,27 +175,26 @@ std::string saved_failure_header(const Minimized& minimized) {
       minimized.faults.empty() ? "" : fmt::format("{}{}\n", kFaultsMark, fmt::join(minimized.faults, ", ")));
 }
 
+void take_recorded_choices(ScenarioFile& scenario) {
+  const auto& [record, directory] = named_failure();
+  if (directory.empty()) return;
+  scenario.origin.evidence = directory;
+  if (record.choices) make_own_run(scenario, trial_of(*record.choices, record.seed));
+}
+
 std::string follow_saved_failure(std::FILE* out, ScenarioFile& scenario, const Isolation& isolation,
-                                 const std::string& oracles_off) {
+                                 const Invocation& invocation) {
+  take_recorded_choices(scenario);
+  if (named_failure().record.expected) return follow_named_failure(out, scenario, isolation, invocation);
   const std::optional<SavedFailure> saved = read_saved_failure(scenario.path);
   if (!saved) return {};
-  Trials trials({.source = with_run_limit(isolate(scenario.runs, 1, isolation), std::nullopt),
-                 .oracles_off = oracles_off,
-                 .spent = [] { return is_interrupted() ? 1.0 : 0.0; }});
+  Trials trials = trials_of_scenario(scenario, isolation, invocation);
   const FaultyRun own = run_and_list_faults(trials, {1, nullptr, std::nullopt});
   if (own.result.violation || own.result.is_unsupported || is_interrupted()) return {};
 
-  std::optional<Trial> found;
-  {
-    SearchProgress progress;
-    found = search_around(
-        trials, scenario.choices.value_or(ChoiceList{}),
-        [&](const Violation& violation) { return saved->matches(violation); },
-        [&](std::size_t done, std::size_t count) {
-          progress.set_words("searching around the saved failure");
-          progress.show(static_cast<double>(done) / static_cast<double>(count));
-        });
-  }
+  const std::optional<Trial> found =
+      search_with_progress(trials, scenario.choices.value_or(ChoiceList{}),
+                           [&](const Violation& violation) { return saved->matches(violation); });
   if (is_interrupted()) return {};
   std::set<std::string> missing = saved->faults;
   std::erase_if(missing, [&](const std::string& name) { return own.faults.contains(name); });
@@ -103,27 +202,16 @@ std::string follow_saved_failure(std::FILE* out, ScenarioFile& scenario, const I
                                  scenario.path, saved->oracle);
   if (found) {
     note += "A run close to it does, and takes its place. `minimize --save` saves that run.";
-    replace_own_run(scenario, [trial = *found](const Runner& runner, RunSettings settings) {
-      const std::uint64_t seed = std::exchange(settings.seed, trial.seed);
-      settings.choices = trial.choices.get();
-      RunResult result = runner(settings);
-      result.seed = seed;
-      return result;
-    });
+    make_own_run(scenario, *found);
   } else {
     note += fmt::format("Neither do {} runs close to it.", trials.run_count() - 1);
   }
-  if (!found && !missing.empty()) {
-    const std::string doubt = fmt::format(
-        "the saved faults no longer strike ({}), so this run cannot show that the bug is fixed; run the "
-        "original scenario, and save its failure again if it has one",
-        fmt::join(missing, ", "));
-    replace_own_run(scenario, [doubt](const Runner& runner, const RunSettings& settings) {
-      RunResult result = runner(settings);
-      if (!result.violation && result.unknown.empty()) result.unknown = doubt;
-      return result;
-    });
-  }
+  if (!found && !missing.empty())
+    make_unknown_unless_violated(
+        scenario,
+        fmt::format("the saved faults no longer strike ({}), so this run cannot show that the bug is "
+                    "fixed; run the original scenario, and save its failure again if it has one",
+                    fmt::join(missing, ", ")));
   fmt::print(out, "note: {}\n", note);
   return note;
 }

@@ -10,6 +10,7 @@
 #include "sim/cli/each_site.h"
 #include "sim/cli/options.h"
 #include "sim/cli/run_limit.h"
+#include "sim/cli/saved_failure.h"
 #include "sim/cli/verbs.h"
 #include "sim/cli/verdict.h"
 #include "sim/run/site_faults.h"
@@ -24,11 +25,12 @@ struct SitesRequest {
 };
 
 ExitCode list_sites(const Subject& subject, SitesRequest& request) {
-  const auto scenario = subject.read(request.invocation.scenario);
+  auto scenario = subject.read(request.invocation.scenario);
   if (const std::string error = scenario ? sites_complaint(*scenario) : scenario.error(); !error.empty()) {
     complain(error);
     return kDamaged;
   }
+  take_recorded_choices(*scenario);
   RunSettings settings;
   settings.seed = request.seed;
   settings.oracles_off = request.invocation.oracles_off;

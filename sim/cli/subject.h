@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sim/cli/verb.h"
+#include "sim/run/origin.h"
 #include "sim/run/run.h"
 
 namespace pawl::sim {
@@ -55,6 +56,7 @@ struct ScenarioFile {
   EachSiteRequest each_site{};
   /// Without any limit, `run` makes a small campaign of it, and not one run.
   bool has_default_campaign = false;
+  RunOrigin origin{};
 };
 
 /// For the ScenarioFile of any kind of scenario.
@@ -64,7 +66,8 @@ ScenarioFile scenario_file(const std::string& path, RunnerSource runs, const Sce
           .runs = std::move(runs),
           .is_one_run = scenario.is_one_run(),
           .text_with = [scenario](const ChoiceList& choices) { return scenario.text_with(choices); },
-          .choices = scenario.choices() != nullptr ? std::optional(*scenario.choices()) : std::nullopt};
+          .choices = scenario.choices() != nullptr ? std::optional(*scenario.choices()) : std::nullopt,
+          .origin = {inputs_of_scenario(path)}};
 }
 
 /// A rule broken by the system's core alone: without hosts, disks, clients or faults that the simulator

@@ -49,6 +49,11 @@ bool leave_report(std::FILE* out, const Runner& runner, const RunSettings& setti
   return written.has_value();
 }
 
+Invocation with_evidence(Invocation invocation, const EvidencePlace& place) {
+  if (!place.is_unwanted) invocation.origin.evidence = place.folder;
+  return invocation;
+}
+
 EvidencePlace place_of(const Invocation& invocation, std::uint64_t seed, const EvidencePlace& place) {
   if (place.is_unwanted) return place;
   return {evidence_folder(invocation, seed, place.folder, "").string(), false};

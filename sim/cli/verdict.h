@@ -29,6 +29,9 @@ std::string tell_evidence(std::FILE* out, const std::expected<void, std::string>
 bool leave_report(std::FILE* out, const Runner& runner, const RunSettings& settings,
                   const Invocation& invocation, const EvidencePlace& place);
 
+/// The commands that the result prints name the evidence in `place`, unless none is wanted.
+Invocation with_evidence(Invocation invocation, const EvidencePlace& place);
+
 /// Creates the run's own folder below `place`, unless no evidence is wanted.
 EvidencePlace place_of(const Invocation& invocation, std::uint64_t seed, const EvidencePlace& place);
 

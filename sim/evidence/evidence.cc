@@ -19,6 +19,7 @@
 #include "checker/page/page_of.h"
 #include "sim/base/secrets.h"
 #include "sim/base/user_files.h"
+#include "sim/evidence/failure_record.h"
 #include "sim/evidence/named_values.h"
 #include "sim/evidence/plots.h"
 #include "sim/evidence/stacks.h"
@@ -173,6 +174,7 @@ std::string guide(const Witnessed& seen, const Invocation& invocation, std::stri
         "plots.html     latencies, throughput and message counts\n"
         "NODE.log       each node's standard error, with simulated times\n";
   return text +
+         "failure.json   what a command needs that names this directory\n"
          "trace.txt      every event, line by line\n"
          "choices.txt    every choice, for replay --choices\n"
          "sparse.txt     the non-default choices, for replay --choices; may be edited\n\n" +
@@ -238,22 +240,37 @@ fs::path evidence_folder(const Invocation& invocation, std::uint64_t seed, const
   for (std::size_t at = 0; (at = invocation.oracles_off.find(kPropertyOraclePrefix, at)) != std::string::npos;
        ++at)
     ++failure;
-  const std::string name = fmt::format("{}-{}{}{}{}", fs::path(invocation.scenario).stem().string(), seed,
-                                       invocation.at_site.empty() ? "" : '-' + invocation.at_site,
-                                       failure == 1 ? "" : fmt::format("-failure-{}", failure), suffix);
-  return claim_evidence_folder(parent / name, replay_command(invocation, seed));
+  std::string name = fs::path(invocation.origin.evidence).filename();
+  if (name.empty())
+    name = fmt::format("{}-{}{}{}", fs::path(invocation.scenario).stem().string(), seed,
+                       invocation.at_site.empty() ? "" : '-' + invocation.at_site,
+                       failure == 1 ? "" : fmt::format("-failure-{}", failure));
+  // Another run must not replace the evidence of the failure that it was meant to repeat.
+  if (invocation.origin.failure == RunOrigin::Failure::Lost && !invocation.origin.evidence.empty())
+    name += "-other";
+  if (!name.ends_with(suffix)) name += suffix;
+  Invocation run = invocation;
+  run.origin.evidence.clear();
+  run.expected.clear();
+  return claim_evidence_folder((parent / name).lexically_normal(), replay_command(run, seed));
 }
 
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,
-                                                const Invocation& invocation, const fs::path& path,
+                                                const Invocation& asked, const fs::path& path,
                                                 const Insight& insight) {
+  Invocation invocation = asked;
+  invocation.origin.evidence = path;
   const std::string name = fs::path(invocation.scenario).stem().string();
   Folder folder(path);
   if (!folder.failed().empty()) return std::unexpected(folder.failed());
   Witnessed seen = witness(runner, settings, path);
   folder.write("trace.txt", seen.trace);
   folder.write("choices.txt", to_text(whole_list(seen.choices)));
-  folder.write("sparse.txt", to_text(sparse_list(seen.choices)));
+  const ChoiceList sparse = sparse_list(seen.choices);
+  folder.write("sparse.txt", to_text(sparse));
+  const bool is_listed = settings.choices != nullptr || invocation.origin.has_own_choices;
+  folder.write(kFailureRecordName,
+               failure_record_text(invocation, seen.result, seen.story, is_listed ? &sparse : nullptr, path));
 
   TimelineInput timeline{.story = seen.story,
                          .violation = seen.result.violation,

@@ -3,6 +3,7 @@
 // and what a program reads. The run is made once more for it, which by its seed is the same run.
 //
 //   verdict.txt     what is wrong, how to see it again, and what the other files are
+//   failure.json    what a command needs that names the folder
 //   timeline.html   the run as a picture: nodes, messages, writes, faults, calls, and where it broke
 //   history.html    the clients' history as the checker judges it, if it knows the system's model
 //   history.edn     the same for pawl-check
@@ -29,7 +30,7 @@ std::filesystem::path evidence_folder(const Invocation& invocation, std::uint64_
 /// Makes the run of `settings` once more, and writes its evidence into `folder`, which is made, and
 /// whose files are replaced if they are there. An error says which file could not be written.
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,
-                                                const Invocation& invocation,
-                                                const std::filesystem::path& folder, const Insight& insight);
+                                                const Invocation& asked, const std::filesystem::path& folder,
+                                                const Insight& insight);
 
 }  // namespace pawl::sim

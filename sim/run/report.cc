@@ -24,21 +24,30 @@ std::string with_commas(std::uint64_t number) {
   return text;
 }
 
-std::string command_for(std::string_view verb, const Invocation& invocation, std::uint64_t seed) {
+std::string command_with(std::string_view verb, const Invocation& invocation, std::string_view options) {
   const std::string scenario = invocation.arguments.empty() ? " " + shell_word(invocation.scenario) : "";
-  std::string command =
-      fmt::format("{} {}{} --seed {}", shell_word(invocation.program), verb, scenario, seed);
-  if (!invocation.choices.empty()) command += " --choices " + shell_word(invocation.choices);
-  if (!invocation.oracles_off.empty()) command += " --oracles-off " + shell_word(invocation.oracles_off);
-  if (!invocation.at_site.empty()) command += " --at-site " + shell_word(invocation.at_site);
-  return invocation.arguments.empty() ? command : command + " " + invocation.arguments;
+  return fmt::format("{} {}{} {}{}{}", shell_word(invocation.program), verb, scenario, options,
+                     invocation.arguments.empty() ? "" : " ", invocation.arguments);
+}
+
+std::string command_for(std::string_view verb, const Invocation& invocation, std::uint64_t seed) {
+  if (!invocation.origin.evidence.empty())
+    return fmt::format("{} {} {}", shell_word(invocation.program), verb,
+                       shell_word(invocation.origin.evidence));
+  std::string options = fmt::format("--seed {}", seed);
+  if (!invocation.choices.empty()) options += " --choices " + shell_word(invocation.choices);
+  if (!invocation.oracles_off.empty()) options += " --oracles-off " + shell_word(invocation.oracles_off);
+  if (!invocation.at_site.empty()) options += " --at-site " + shell_word(invocation.at_site);
+  if (!invocation.expected.empty()) options += " --expect " + shell_word(invocation.expected);
+  return command_with(verb, invocation, options);
 }
 
 std::string explanation_lines(const Invocation& invocation, std::uint64_t seed, const Violation& violation) {
   std::string lines = violation.rule.empty() ? "" : fmt::format("  rule: {}\n", violation.rule);
   if (!violation.last_fault.empty()) lines += fmt::format("  fault: {}\n", single_line(violation.last_fault));
   // A list of choices is what the minimiser leaves, and it cannot shrink a run that does not repeat.
-  if (violation.is_known || !invocation.choices.empty() || violation.oracle == kDeterminismRule.name)
+  if (violation.is_known || !invocation.choices.empty() ||
+      invocation.origin.evidence.ends_with(kMinimalSuffix) || violation.oracle == kDeterminismRule.name)
     return lines;
   return lines + fmt::format("  next: shrink it with `{}`\n", command_for("minimize", invocation, seed));
 }
@@ -47,6 +56,16 @@ std::string explanation_lines(const Invocation& invocation, std::uint64_t seed, 
 
 std::string replay_command(const Invocation& invocation, std::uint64_t seed) {
   return command_for("replay", invocation, seed);
+}
+
+std::string campaign_command(const Invocation& invocation) {
+  return command_with("run", invocation, invocation.at_site.empty() ? "--runs 100" : "--each-site");
+}
+
+Invocation expecting(Invocation invocation, const std::optional<Violation>& violation) {
+  if (const auto expected = violation ? expectation_of(*violation, invocation.origin) : std::nullopt)
+    invocation.expected = expected->text();
+  return invocation;
 }
 
 std::string brief_message_of(Violation violation) {
@@ -60,8 +79,9 @@ bool is_good(const RunResult& result) {
   return !result.violation && result.unknown.empty() && below(result.floors).empty();
 }
 
-std::string verdict_text(const Invocation& invocation, const RunResult& result, bool is_brief) {
+std::string verdict_text(const Invocation& asked, const RunResult& result, bool is_brief) {
   if (is_good(result)) return {};
+  const Invocation invocation = expecting(asked, result.violation);
   const std::string command = fmt::format("  replay: {}\n", replay_command(invocation, result.seed));
   if (!result.violation && !result.unknown.empty())
     return fmt::format("UNKNOWN   seed {}: {}\n{}", result.seed, result.unknown, command);

@@ -7,8 +7,12 @@
 #include <string>
 
 #include "sim/run/campaign.h"
+#include "sim/run/origin.h"
 
 namespace pawl::sim {
+
+/// Ends the name of the directory that has the evidence of a minimised run.
+inline constexpr const char* kMinimalSuffix = "-minimal";
 
 /// How the runs were asked for, as far as it decides what they are.
 struct Invocation {
@@ -21,10 +25,17 @@ struct Invocation {
   std::string arguments{};
   /// As in RunSettings.
   std::string at_site{};
+  RunOrigin origin{};
+  /// The value of `--expect`; empty if the run has no violation.
+  std::string expected{};
 };
 
-/// The one command that makes exactly this run again.
+/// The one command that makes exactly this run again. It names the run's evidence, if that is known.
 std::string replay_command(const Invocation& invocation, std::uint64_t seed);
+/// The campaign that would show whether the bug behind this run is fixed.
+std::string campaign_command(const Invocation& invocation);
+/// Adds the violation, for commands that name no evidence.
+Invocation expecting(Invocation invocation, const std::optional<Violation>& violation);
 
 /// Whether nothing is wrong with a run: it is not violated, could be judged, and is not thin.
 bool is_good(const RunResult& result);
@@ -35,7 +46,7 @@ std::string brief_message_of(Violation violation);
 
 /// Says what is wrong, and the command that replays it. A violation also gets its rule, the fault before it
 /// and the next step. It is empty if the run is good.
-std::string verdict_text(const Invocation& invocation, const RunResult& result, bool is_brief = false);
+std::string verdict_text(const Invocation& asked, const RunResult& result, bool is_brief = false);
 
 /// What a campaign cost: by the clock on the wall, and of the processor's time, all threads together.
 struct Cost {

@@ -44,8 +44,9 @@ std::string json_of(const BadRun& run, const Invocation& invocation) {
     text += ", \"property\": " + json_text(run.violation->property);
   if (run.is_known()) text += ", \"known_failure\": true";
   if (!run.oracles_off.empty()) text += ", \"oracles_off\": " + json_text(run.oracles_off);
-  return text + fmt::format(", \"replay\": {}}}",
-                            json_text(replay_command(invocation_of(run, invocation), run.seed)));
+  const Invocation own = invocation_of(run, invocation);
+  if (!own.expected.empty()) text += ", \"expect\": " + json_text(own.expected);
+  return text + fmt::format(", \"replay\": {}}}", json_text(replay_command(own, run.seed)));
 }
 
 std::string json_of(const MarkSum& marks) {
@@ -152,7 +153,8 @@ std::string json_of(const CampaignReport& report) {
 Invocation invocation_of(const BadRun& run, Invocation campaign) {
   campaign.at_site = run.at_site;
   if (!run.oracles_off.empty()) campaign.oracles_off = run.oracles_off;
-  return campaign;
+  campaign.expected = run.expected;
+  return expecting(std::move(campaign), run.violation);
 }
 
 std::string json_text(const std::vector<CampaignReport>& reports) {

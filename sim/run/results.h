@@ -23,6 +23,8 @@ struct BadRun {
   std::string at_site{};
   /// Set if the run had more of them than its campaign, to get past an earlier failure of its seed.
   std::string oracles_off{};
+  /// As in Invocation. Only a run that was read from a file has it.
+  std::string expected{};
 
   bool is_known() const { return violation && violation->is_known; }
 };

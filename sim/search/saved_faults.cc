@@ -11,6 +11,7 @@ namespace {
 
 /// Seeds that draw all choices that the list leaves open.
 constexpr std::uint64_t kSeedsAround = 8;
+constexpr std::uint64_t kForcedChoicesMax = 200;
 
 void add_site_fault(ChoiceList& list, const SiteFault& fault, ChoiceList::Made length_ms) {
   list.streams[kSiteFaultStream][{site_fault_label(fault), fault.visit}] = length_ms;
@@ -36,6 +37,19 @@ std::optional<ChoiceList> with_shifted_visits(const ChoiceList& list, std::int64
   return shifted;
 }
 
+/// Each fault that strikes by time begins so much later. Nothing if the list has none.
+std::optional<ChoiceList> with_shifted_times(ChoiceList list, Duration shift) {
+  bool is_shifted = false;
+  for (auto& [stream, choices] : list.streams) {
+    const auto first = choices.find({"fault.first", 0});
+    if (first == choices.end()) continue;
+    const std::int64_t us = static_cast<std::int64_t>(first->second.value) + shift.ns / microseconds(1).ns;
+    first->second.value = static_cast<std::uint64_t>(std::max<std::int64_t>(us, 0));
+    is_shifted = true;
+  }
+  return is_shifted ? std::optional(std::move(list)) : std::nullopt;
+}
+
 std::vector<Trial> trials_around(ChoiceList list) {
   std::vector<Trial> trials;
   const std::vector<SiteFault> named = site_faults_in(list);
@@ -45,10 +59,19 @@ std::vector<Trial> trials_around(ChoiceList list) {
       if (auto shifted = shift == 0 ? std::nullopt : with_shifted_visits(list, shift))
         trials.push_back(trial_of(*std::move(shifted)));
   }
+  for (const std::int64_t ms : {5, -5, 20, -20, 60, -60})
+    if (auto shifted = with_shifted_times(list, milliseconds(ms)))
+      trials.push_back(trial_of(*std::move(shifted)));
   list.rule = ChoiceList::Rule::Partial;
+  // With all the delays and schedules of a whole run, a seed would have nothing left to draw.
+  if (list.size() > kForcedChoicesMax)
+    std::erase_if(list.streams, [](const auto& stream) {
+      return stream.first.contains('.') && !stream.first.starts_with("fault.");
+    });
   // The sites may be gone, so half of the seeds have the scenario's own faults instead.
   ChoiceList unnamed = without_site_faults(list);
   unnamed.streams[kSiteFaultStream].erase({kOnlyNamedFaults, 0});
+  std::erase_if(unnamed.streams, [](const auto& stream) { return stream.first.starts_with("fault."); });
   for (std::uint64_t seed = 1; seed <= 2 * kSeedsAround; ++seed)
     trials.push_back(trial_of(seed <= kSeedsAround ? list : unnamed, seed));
   return trials;

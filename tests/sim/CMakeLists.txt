@@ -91,6 +91,8 @@ external_test(sim_mounts_test own_files_test.py sim Mounts)
 set_tests_properties(sim_compose_test sim_services_test sim_mounts_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT_MODIFICATION
                      PATH=path_list_prepend:${CMAKE_SOURCE_DIR}/build/servers/docker-compose/bin)
 external_test(sim_containers_campaign containers_test.py campaign Sources)
+external_test(sim_failures_test failures_test.py sim Quick)
+external_test(sim_failures_campaign failures_test.py campaign Slow)
 external_test(sim_host_test host_test.py sim)
 external_test(sim_sites_test sites_test.py sim Quick)
 external_test(sim_sites_campaign sites_test.py campaign Slow)

@@ -78,5 +78,6 @@ runs:
           pawl-failures/*/*.html
           pawl-failures/*/*.txt
           pawl-failures/*/*.edn
+          pawl-failures/*/*.json
           pawl-failures/*/*.log
           pawl-failures/*/*.stack

@@ -41,6 +41,7 @@ jobs:
             pawl-failures/*/*.html
             pawl-failures/*/*.txt
             pawl-failures/*/*.edn
+            pawl-failures/*/*.json
             pawl-failures/*/*.log
             pawl-failures/*/*.stack
   verdict:

@@ -61,6 +61,8 @@ std::string absolute_script(const std::string& script) {
   return space == std::string::npos ? word : word + ' ' + absolute_script(script.substr(space + 1));
 }
 
+}  // namespace
+
 std::expected<std::string, std::string> find_executable(const std::string& name) {
   const auto is_executable = [](const std::string& path) {
     std::error_code error;
@@ -82,8 +84,6 @@ std::expected<std::string, std::string> find_executable(const std::string& name)
     reason = "it is not an executable file; use chmod +x, or name its interpreter first";
   return std::unexpected(single_line(fmt::format("cannot run {}: {}", shell_word(name), reason)));
 }
-
-}  // namespace
 
 std::vector<std::string> real_paths_in(const std::string& text, std::initializer_list<const char*> mounts) {
   std::set<std::string> paths;

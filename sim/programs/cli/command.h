@@ -13,6 +13,9 @@ namespace pawl::sim::external {
 /// environment. `command` must not be empty.
 std::expected<Program, std::string> resolve_command(const std::vector<std::string>& command);
 
+/// Looks a name without a slash up in PATH. The result is absolute.
+std::expected<std::string, std::string> find_executable(const std::string& name);
+
 /// Fixed, apart from the variables through which runtimes find themselves.
 std::vector<std::string> program_environment();
 

@@ -11,6 +11,7 @@
 #include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/interrupt.h"
+#include "sim/cli/named_failure.h"
 #include "sim/cli/program.h"
 #include "sim/cli/verbs.h"
 #include "sim/linux/disk/data_directory.h"
@@ -94,17 +95,29 @@ class CommandLine {
     scenario->need = Option::Need::MayBeLeftOut;
     scenario->about += "; optional with --workload";
     verb.act = [this, place = scenario->place, act = verb.act] {
-      return fill_in_scenario(place) ? act() : kUsage;
+      return take_recorded_command() && fill_in_scenario(place) ? act() : kUsage;
     };
     for (Option& option : options_of(flags_))
       if (option.name != "--coverage" || verb.name == "run") verb.options.push_back(std::move(option));
     return true;
   }
 
+  /// False if the user must give the command again.
+  bool take_recorded_command() {
+    const FailureRecord& record = named_failure().record;
+    if (!flags_.command.empty()) return true;
+    flags_.command = record.command;
+    if (record.is_command_masked)
+      complain("the evidence leaves out a credential of the nodes' command; add `-- COMMAND` again");
+    return !record.is_command_masked;
+  }
+
   /// False if there is neither a file nor what can replace one.
   bool fill_in_scenario(const decltype(Option::place)& place) {
     auto* const* paths = std::get_if<std::vector<std::string>*>(&place);
     auto* const* path = std::get_if<std::string*>(&place);
+    // The record of a failure may have flags alone.
+    if (paths != nullptr && **paths == std::vector<std::string>(1)) (*paths)->clear();
     has_file_ = paths != nullptr ? !(*paths)->empty() : !(*path)->empty();
     if (has_file_) return true;
     const bool has_program = !flags_.command.empty() || !flags_.bin.empty();

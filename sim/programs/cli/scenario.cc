@@ -13,6 +13,7 @@
 #include "sim/programs/cli/command.h"
 #include "sim/programs/cli/consistency_models.h"
 #include "sim/programs/cli/node_directories.h"
+#include "sim/programs/cli/program_inputs.h"
 #include "sim/programs/host/preparation.h"
 #include "sim/programs/maelstrom/setup_messages.h"
 #include "sim/programs/system/system.h"
@@ -167,9 +168,10 @@ std::expected<ScenarioFile, std::string> read_external_scenario(const std::strin
   if (cluster->images != message->recorded_images()) for_replay.recorded_images = cluster->images;
   std::string arguments = shell_words_of(for_replay);
   if (!path.empty() && !arguments.empty()) arguments.insert(0, shell_word(path) + ' ');
+  const auto shared = std::make_shared<const Cluster>(std::move(*cluster));
   ScenarioFile file =
-      scenario_file(path.empty() ? flags.workload : path,
-                    cluster_runs(*scenario, std::make_shared<const Cluster>(std::move(*cluster))), *scenario);
+      scenario_file(path.empty() ? flags.workload : path, cluster_runs(*scenario, shared), *scenario);
+  file.origin.inputs = inputs_of_scenario(path, [shared] { return inputs_of_programs(*shared); });
   file.arguments = std::move(arguments);
   file.has_marks = false;
   file.text_for_file = text_for_file;

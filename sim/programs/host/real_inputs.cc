@@ -7,10 +7,10 @@
 #include <cerrno>
 #include <ctime>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 
 #include "core/base/digest.h"
+#include "sim/base/user_files.h"
 #include "sim/linux/base/text.h"
 
 namespace pawl::sim::external {
@@ -41,16 +41,6 @@ std::string identity_of_file(const std::string& path) {
 }
 
 }  // namespace
-
-std::string content_hash(const std::string& path) {
-  Hasher hasher;
-  std::string piece(1U << 16U, '\0');
-  std::ifstream file(path, std::ios::binary);
-  while (file.read(piece.data(), std::ssize(piece)) || file.gcount() > 0)
-    hasher.add(std::string_view(piece.data(), static_cast<std::size_t>(file.gcount())));
-  const Digest digest = hasher.finish();
-  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
-}
 
 bool are_unchanged(const RealInputs& inputs) {
   return std::ranges::all_of(inputs, [](const auto& each) {

@@ -23,7 +23,6 @@ struct RealInput {
 /// By absolute path. Only the last part of a path can be a symbolic link.
 using RealInputs = std::map<std::string, RealInput>;
 
-std::string content_hash(const std::string& path);
 bool are_unchanged(const RealInputs& inputs);
 
 class InputRecorder final : public PathObserver {

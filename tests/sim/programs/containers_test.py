@@ -153,7 +153,7 @@ class Sources(ImageTest):
         self.sim(replay.replace("replay", "minimize --seconds 1 --save saved.textproto", 1), code=1)
         self.assertRegex((self.directory / "saved.textproto").read_text(), r'recorded_images: "tiny=\w{12}"')
         self.image(Layer().add("/etc/debian_version", ""))
-        self.sim(replay, says=r"warning: the image tiny is now \w+, but the failure was found with")
+        self.sim(replay, code=2, says=r"warning: the image tiny is now \w+, but the failure was found with")
         self.run_image("tiny", fails.partition(".tar\" ")[2], re.search("--recorded-images \\S+", replay)[0], code=1)
 
     def test_forbidden_namespaces_are_explained(self):

@@ -1,0 +1,128 @@
+"""The directory of a failure names its run for every command, also after the program has changed.
+
+Usage: failures_test.py PAWL_SIM [TEST...]
+"""
+
+import json
+import re
+import shlex
+import shutil
+import sys
+
+sys.dont_write_bytecode = True
+
+from containers_test import ImageTest  # noqa: E402
+from harness import NODE, main  # noqa: E402
+
+# A kill between the two steps leaves an order open, which the next start reports.
+ORDERS = """[ -e open ] && echo BUG: half an order >&2
+: changed
+for i in 1 2 3 4 5 6; do : > open; sleep 0.03; rm open; sleep 0.07; done
+"""
+KILLS = "fault { kind: KILL_PROCESS aim: NOW every_ms { min: 400 max: 500 } lasts_ms { min: 400 max: 400 } }"
+SERVE = 'command: "sh orders.sh & exec busybox httpd -f -p 80" files: "orders.sh"'
+PROGRAMS = {
+    "server": f'server {{ hosts: "db" {SERVE} }}',
+    "container": f'images: "images.tar" server {{ hosts: "db" image: "tiny" {SERVE} }}',
+    "node": 'workload: "echo" nodes: 1',
+    "command": 'action { command: "sh orders.sh" files: "orders.sh" }'
+               ' check { command: "sh orders.sh" files: "orders.sh" }',
+}
+LOAD = 'driver { command: "while :; do busybox wget -qO /dev/null db/orders.sh; sleep 1; done" endless: true }'
+
+
+class Handles(ImageTest):
+    def edit(self, old, new):
+        script = self.directory / "orders.sh"
+        script.write_text(script.read_text().replace(old, new))
+
+    def find(self, kind, flags=""):
+        """Returns the verdict and the arguments of its replay command."""
+        if kind == "container":
+            self.image()
+        (self.directory / "orders.sh").write_text(ORDERS)
+        self.scenario(PROGRAMS[kind], LOAD if kind in ("server", "container") else "", KILLS, 'fail_on_log: "BUG:"',
+                      faults_ms=500)
+        command = ["sh", "-c", f"sh orders.sh ; exec {shlex.join(NODE)} echo"] if kind == "node" else ()
+        output = self.sim(f"run s.textproto --runs 30 --stop --jobs 1 --holds 0 --rerun-every 0 {flags}", command, 1)
+        return re.search(r"(VIOLATION.*)\n  replay: \S+ replay (.*)", output).groups()
+
+    def check_changes(self, kind):
+        verdict, directory = self.find(kind)
+        self.assertRegex(directory, r"^pawl-failures/s-\d+$")
+        self.assertIn(verdict, self.sim(f"replay {directory} --quiet", code=1))
+        self.edit(": changed", "sleep 0.05; echo a new line >&2")
+        self.sim(f"replay {directory} --quiet", code=1,
+                 says=r"Changed since then: \S*orders\.sh\.\nnote: A run close to it does(.*\n)*VIOLATION.*half an")
+        self.assertIn("a new line", (self.directory / directory / "trace.txt").read_text())
+        self.assertNotIn("note:", self.sim(f"replay {directory} --quiet", code=1))
+        self.edit("BUG:", "repaired")
+        self.sim(f"replay {directory} --quiet", code=2,
+                 says=r"To show that the bug is fixed, run `\S+ run --runs 100 s.textproto .*--holds 0(.*\n)+UNKNOWN")
+
+
+class Quick(Handles):
+    def test_a_server_that_changes(self):
+        self.check_changes("server")
+
+    def test_every_verb_takes_the_directory_from_anywhere(self):
+        verdict, directory = self.find("server")
+        seed = directory.rpartition("-")[2]
+        record = json.loads((self.directory / directory / "failure.json").read_text())
+        self.assertRegex(record["faults"][0], r"At 0\.\d+ s, db gets kill-process for 400 ms")
+        self.assertLessEqual({"the CPU model", "the scenario", "busybox", "orders.sh"}, set(record["inputs"]))
+        self.sim(f"hash {directory}/", code=1, says=f"{seed} {record['hash']}")
+        self.sim(f"run {directory} --no-evidence", code=1, says=re.escape(verdict), one_seed=False)
+        self.sim(f"sites {directory}", code=1, says=f"seed {seed} passes")
+        self.sim(f"replay {directory} --seed 99 --nemesis none --quiet", says="run passed")
+        # The checkout has moved, and the command runs outside it.
+        moved = self.directory / "moved"
+        moved.mkdir()
+        for name in "s.textproto", "orders.sh", "pawl-failures":
+            shutil.move(self.directory / name, moved)
+        self.assertNotIn("note:", self.sim(f"replay moved/{directory} --quiet", code=1, says=re.escape(verdict)))
+        self.assertFalse((self.directory / "pawl-failures").exists())
+
+    def test_without_evidence_the_command_carries_the_expectation(self):
+        _, arguments = self.find("server", "--no-evidence")
+        self.assertRegex(arguments, r"--expect assertion/\w{6}/\w{6} ")
+        self.edit(": changed", "sleep 0.05")
+        self.sim(f"replay {arguments} --quiet --no-evidence", code=1,
+                 says="has changed.*\nnote: A run close to it does")
+        self.sim("replay s.textproto --expect assertion", code=64, says="copy it from the command")
+
+    def test_a_damaged_record_is_refused(self):
+        path = self.directory / "failure" / "failure.json"
+        path.parent.mkdir()
+        sound = {"directory": "", "directory_from_here": "..", "scenario": "s.textproto", "seed": 1, "options": [],
+                 "command": [], "hash": "", "inputs": {}}
+        for change, says in (({"seed": -1}, "invalid value of 'seed'"), ({"options": 3}, "must be array"),
+                             ({"options": ["--holds", "101"]}, "--holds.*not in range"),
+                             ({"options": ["--holds"]}, "--holds has no value"),
+                             ({"options": ["--history", "s.textproto"]}, "--history is no option of a recorded run"),
+                             ({"expect": "crash"}, "invalid value of 'expect'"), ({"choices": "some"}, "choices: "),
+                             ({}, "s.textproto: cannot be read")):
+            with self.subTest(says):
+                path.write_text(json.dumps(sound | change))
+                self.sim("replay failure", code=65, says=says)
+        path.write_text("{")
+        self.sim("replay failure", code=65, says="failure.json: .*parse error")
+
+    def test_the_record_has_no_credential(self):
+        command = ["sh", "-c", "read line; exit 3", "--password", "correct-horse", "API_KEY=battery-staple"]
+        self.sim("run -w echo --node-count 1", command, 1)
+        for name in "failure.json", "verdict.txt":
+            self.assertNotRegex((self.directory / "pawl-failures/echo-1" / name).read_text(), "horse|staple")
+        self.sim("replay pawl-failures/echo-1", code=64, says="add `-- COMMAND` again")
+        self.sim("replay pawl-failures/echo-1 --quiet", command, 1, "status 3")
+
+
+class Slow(Handles):
+    def test_other_kinds_that_change(self):
+        for kind in "container", "node", "command":
+            with self.subTest(kind):
+                self.check_changes(kind)
+
+
+if __name__ == "__main__":
+    main()
