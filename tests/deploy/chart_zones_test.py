@@ -90,7 +90,9 @@ class Chart(unittest.TestCase):
         server.server_close()
 
     def test_upload_commands(self):
-        schedule = "--set=backup.schedule=@hourly", "--set=backup.claimName=backups"
+        tokenless = "--set=backup.schedule=@hourly", "--set=backup.claimName=backups"
+        self.assertIn("set backup.tokenSecretName", attempt("helm", "template", "pawl", *CHART, *tokenless).stderr)
+        schedule = *tokenless, "--set=backup.tokenSecretName=token"
         objects = render(*schedule, '--set=backup.upload=cp "$PAWL_BACKUP_FILE" $(pwd)', "--set=backup.prune=sync",
                          "--set=backup.envSecretName=rclone")
         [container] = objects["CronJob"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"]

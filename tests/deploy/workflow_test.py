@@ -44,6 +44,25 @@ class Workflow(unittest.TestCase):
         self.assertEqual(1, run("Simulate", SHARD="1/1"))
         self.assertEqual(65, run("Simulate", SHARD="1/2", SCENARIO="campaign.html"))
 
+    def test_only_containers_get_their_prerequisites(self):
+        work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        steps = yaml.safe_load((EXAMPLES / "action.yml").read_text())["runs"]["steps"]
+        script = next(step["run"] for step in steps if step["name"] == "Install what containers need")
+        # This sudo changes nothing, but apt must know the packages.
+        (work / "sudo").write_text('#!/bin/sh\necho "$*" >> log\n[ "$2" != install ] || exec "$@" --simulate\n')
+        (work / "sudo").chmod(0o755)
+        needed = ["apt-get update", "apt-get install -y skopeo umoci",
+                  "sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0"]
+        for scenario, commands in (('compose: "compose.yaml"', needed), ('server { image: "redis" }', needed),
+                                   ('server { command: "redis-server" }  # image: "redis"', [])):
+            with self.subTest(scenario):
+                for name, text in ("scenario", scenario), ("log", ""), ("variables", ""):
+                    (work / name).write_text(text)
+                subprocess.run(["bash", "-eo", "pipefail", "-c", script], cwd=work, check=True, capture_output=True,
+                               env={"PATH": f"{work}:/usr/bin", "SCENARIO": "scenario", "GITHUB_ENV": "variables"})
+                self.assertEqual(commands, (work / "log").read_text().splitlines())
+                self.assertEqual(bool(commands), "unshare -Ur" in (work / "variables").read_text())
+
     def test_the_cache_keeps_unreadable_files_without_root(self):
         home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         steps = yaml.safe_load((EXAMPLES / "action.yml").read_text())["runs"]["steps"]
