@@ -13,10 +13,14 @@ namespace {
 
 using TimeCheck = std::expected<void, wire::WireError>;
 
-TimeCheck check_time(std::string_view field, std::uint64_t time, std::string_view unit) {
-  if (!looks_like_seconds(time)) return {};
+TimeCheck refuse_seconds(std::string_view field, std::uint64_t time, std::string_view unit) {
   return std::unexpected(wire::WireError{
       .detail = fmt::format("{} is {}, which looks like seconds: give {} since 1970", field, time, unit)});
+}
+
+TimeCheck check_timestamp(std::string_view field, std::uint64_t timestamp) {
+  return timestamp_looks_like_seconds(timestamp) ? refuse_seconds(field, timestamp, "microseconds")
+                                                 : TimeCheck();
 }
 
 TimeCheck check_times_in(const auto& /*without_times*/) { return {}; }
@@ -24,9 +28,11 @@ TimeCheck check_times_in(const auto& /*without_times*/) { return {}; }
 TimeCheck check_times_in(const machine::StoreOperation& operation) {
   const auto check = [](const auto& request) -> TimeCheck {
     if constexpr (requires { request.expire_at_ms; })
-      return check_time("expire_at_ms", request.expire_at_ms, "milliseconds");
+      return looks_like_seconds(request.expire_at_ms)
+                 ? refuse_seconds("expire_at_ms", request.expire_at_ms, "milliseconds")
+                 : TimeCheck();
     else if constexpr (requires { request.as_of; })
-      return check_time("as_of", request.as_of, "microseconds");
+      return check_timestamp("as_of", request.as_of);
     else
       return {};
   };
@@ -36,8 +42,7 @@ TimeCheck check_times_in(const machine::StoreOperation& operation) {
 TimeCheck check_times_in(const machine::StoreCondition& condition) {
   const store::KeyCompare& compare = *condition.compare;
   if (compare.target != store::Target::UnchangedSince) return {};
-  return check_time("the time of UNCHANGED_SINCE", static_cast<std::uint64_t>(compare.number),
-                    "microseconds");
+  return check_timestamp("the time of UNCHANGED_SINCE", static_cast<std::uint64_t>(compare.number));
 }
 
 TimeCheck check_times_in(const machine::Transaction& transaction) {

@@ -9,4 +9,9 @@ namespace pawl::real {
 /// for no time.
 constexpr bool looks_like_seconds(std::uint64_t time) { return time != 0 && time < 10'000'000'000; }
 
+/// The same for a timestamp of the store, which is 1 until its first write.
+constexpr bool timestamp_looks_like_seconds(std::uint64_t timestamp) {
+  return timestamp != 1 && looks_like_seconds(timestamp);
+}
+
 }  // namespace pawl::real

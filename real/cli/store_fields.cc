@@ -27,10 +27,11 @@ std::unexpected<std::string> expected_form(std::string_view what, std::string_vi
 std::expected<std::int64_t, std::string> parse_time(std::string_view what, const std::string& text,
                                                     Duration unit) {
   const std::int64_t count = parse_rfc3339(text, unit).value_or(parse_number(what, text).value_or(0));
-  if (looks_like_seconds(static_cast<std::uint64_t>(count)))
+  const bool is_expiry = unit == milliseconds(1);
+  if ((is_expiry ? looks_like_seconds : timestamp_looks_like_seconds)(static_cast<std::uint64_t>(count)))
     return expected_form(what, text,
                          fmt::format("{} since 1970, not seconds, or a time as in 2030-01-31T12:00:00Z",
-                                     unit == milliseconds(1) ? "milliseconds" : "microseconds"));
+                                     is_expiry ? "milliseconds" : "microseconds"));
   if (count > 0) return count;
   return expected_form(what, text, "a time after 1970, as a number or as in 2030-01-31T12:00:00Z");
 }

@@ -33,6 +33,16 @@ def steps_with(time_):
             ({"list_ranges": {"space": "ranged:a", "as_of": time_}}, "ListRanges", "GET /v1/ranges")]
 
 
+class EmptyStore(Deletion):
+    def test_its_first_transaction_reads_and_commits(self):
+        self.begin()
+        self.cli("scan --as-of 1")
+        self.cli("export k --as-of 1")
+        self.cli("transact if key k unchanged-since 1 then get k")
+        self.cli("", b"begin\nscan\nset k first\ncommit\n")
+        self.assertEqual(self.cli("get k"), b"first")
+
+
 class Seconds(Mistakes):
     def over_rest(self, *arguments, **query):
         response = self.rest(*arguments, **query)
@@ -72,12 +82,16 @@ class Seconds(Mistakes):
                                                           {"transaction": token, "steps": [step]})
 
     def test_the_ports_refuse_seconds(self):
-        for time_ in 1, 3600, int(time.time()) + 3600, 10**10 - 1:
+        for time_ in 2, 3600, int(time.time()) + 3600, 10**10 - 1:
             for way, detail in self.refusals(time_):
                 self.assertIn("looks like seconds", detail, way)
         self.assertEqual(self.cli("get k"), b"kept")
         for way, detail in self.refusals(10**10):
             self.assertNotIn("looks like seconds", detail, way)
+
+    def test_the_timestamp_of_an_empty_store_is_no_expiry(self):
+        for way, detail in self.refusals(1):
+            self.assertEqual("looks like seconds" in detail, way.startswith(("set", "extend")), way)
 
     def test_the_cli_refuses_seconds(self):
         for line in ("set k v --expire-at {}", "extend k --expire-at {}", "get k --as-of {}", "scan --as-of {}",
