@@ -42,11 +42,14 @@ class Transactions(Case):
         self.assertEqual([self.client("get", key=it)["value"] for it in (source, target)], ["-1", "1"])
 
     def test_transaction_costs_its_size(self):
+        # In a cluster the CLI would go to the leaders directly, past the proxy.
+        targets = self.driver.endpoints(self.servers.second_site.old) if self.driver.language == "cli" else None
         costs = []
         for count in 20, 80:
-            proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
+            proxy, client = self.proxied(targets, attempt_timeout_ms=TIMEOUT_MS)
             steps, values = self.updates(count)
             self.assertEqual(client("steps", steps=steps)["values"], values)
+            self.assertGreater(len(proxy.requests), sum(len(it.get("value", "")) for it in steps))
             costs.append({"bytes sent": len(proxy.requests), "bytes received": proxy.response_bytes})
         for what, small in costs[0].items():
             self.assertLess(costs[1][what], 5 * small, what)
