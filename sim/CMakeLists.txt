@@ -27,7 +27,7 @@ pawl_library(pawl_sim
   run/coverage_report.cc run/determinism.cc run/origin.cc run/site_faults.cc base/secrets.cc base/strings.cc base/subprocess.cc base/user_files.cc
   run/campaign.cc oracle/floors.cc run/marks.cc run/performance.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hold_places.cc search/hush.cc search/minimize.cc search/reduce.cc
-  search/saved_faults.cc search/shorten.cc search/smallest.cc search/trials.cc
+  search/saved_faults.cc search/shorten.cc search/smallest.cc search/trials.cc search/whole_faults.cc
   workload/history.cc workload/operation.cc
   oracle/property_counts.cc run/campaign_page.cc run/junit.cc
   base/event_queue.cc world/fault_text.cc world/links.cc world/message_census.cc world/nemesis.cc world/nemesis_absences.cc
@@ -44,6 +44,9 @@ if(NOT CMAKE_UNITY_BUILD)
     PROPERTIES UNITY_GROUP event)
   set_target_properties(pawl_sim PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 endif()
+
+# It runs once for each failure, and optimising its JSON library takes long.
+set_source_files_properties(evidence/failure_record.cc PROPERTIES COMPILE_OPTIONS -O0 SKIP_UNITY_BUILD_INCLUSION ON)
 
 # The page is longer than what a compiler need take as one literal; ours take it.
 set_source_files_properties(evidence/timeline.cc PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings

@@ -11,6 +11,9 @@
 
 namespace pawl::sim {
 
+/// In a story, and among the counts of faults.
+inline constexpr const char* kHoldFaultName = "hold";
+
 inline constexpr std::string_view kCountedHoldLabel = "hold.";
 inline constexpr std::string_view kTimedHoldLabel = "hold_after.";
 inline constexpr std::string_view kHoldPlaceLabel = "hold_only.";

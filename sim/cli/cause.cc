@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cmath>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -10,6 +9,9 @@
 #include "sim/cli/failing_run.h"
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
+#include "sim/cli/minimal.h"
+#include "sim/cli/named_failure.h"
+#include "sim/cli/search_progress.h"
 #include "sim/cli/verdict.h"
 #include "sim/search/cause_text.h"
 
@@ -21,8 +23,29 @@ CauseCurve curve_of(const Cause& cause) {
   CauseCurve curve;
   for (const CausePoint& point : cause.points)
     curve.points.push_back({point.event, point.at, point.failures, point.branches});
-  curve.jump_event = cause.has_jump() ? cause.after_jump.event : 0;
+  curve.jump_event = cause.has_jump ? cause.after_jump.event : 0;
   return curve;
+}
+
+/// The choices that an earlier `minimize` has left for the failure that the command line names.
+std::optional<ChoiceList> earlier_minimal(const RunOrigin& origin) {
+  const auto& [named, directory] = named_failure();
+  const std::string minimal = directory + kMinimalSuffix;
+  if (origin.failure != RunOrigin::Failure::Unchanged || !has_failure_record(minimal)) return std::nullopt;
+  auto record = read_failure_record(minimal);
+  const bool is_of_same_failure = record && record->expected && named.expected &&
+                                  record->expected->text() == named.expected->text() &&
+                                  record->options == named.options;
+  if (!is_of_same_failure) return std::nullopt;
+  fmt::print("taking the minimised run of {}\n", minimal);
+  return std::move(record->choices);
+}
+
+/// Among the many faults of a whole run of real programs, a few dozen samples would single out none.
+bool should_minimize(const Found& found) {
+  const ScenarioFile& scenario = found.scenario;
+  return scenario.has_sites && found.start.choices == nullptr && !scenario.choices &&
+         !scenario.origin.evidence.ends_with(kMinimalSuffix);
 }
 
 ExitCode cause(const Subject& subject, FailingRun& asked) {
@@ -32,37 +55,41 @@ ExitCode cause(const Subject& subject, FailingRun& asked) {
   end_work_on_signals();
   if (!is_repeatable(asked, *found)) return is_interrupted() ? interrupted_code() : kViolation;
   CauseSettings settings;
-  settings.trials = trials_of(asked, found->scenario);
   settings.start = found->start;
-  std::optional<ProgressBar> bar(std::in_place, Extent{100, std::nullopt});
-  settings.show = [&](std::uint64_t points, std::uint64_t runs) {
-    bar->show(static_cast<std::uint64_t>(100 * settings.trials.spent()),
-              fmt::format("{} points, {} runs", points, runs));
-  };
-  settings.warn = [&](double times) {
-    bar->clear();
-    const std::chrono::duration<double> budget = seconds_of(asked);
-    fmt::print("These runs are too slow to find one step in this time; that needs about --seconds {:.0f}.\n",
-               std::ceil(times * budget.count()));
-    std::fflush(stdout);
+  const bool minimizes = should_minimize(*found);
+  if (minimizes) {
+    std::optional<ChoiceList> choices = earlier_minimal(found->scenario.origin);
+    if (!choices) {
+      auto minimized = minimize_and_tell(stdout, asked, *found);
+      if (!minimized) return kWell;
+      choices = std::move(minimized->smallest.choices);
+    }
+    settings.start = trial_of(*std::move(choices), asked.seed);
+  }
+  settings.trials = trials_of(asked, found->scenario);
+  std::optional<SearchProgress> progress(std::in_place);
+  settings.trials.show_share = [&](double share, std::uint64_t runs) { progress->show(share, runs); };
+  settings.show = [&](std::uint64_t points) {
+    progress->set_words(fmt::format("{} points sampled", points));
   };
   const auto cause = find_cause(settings);
-  bar.reset();
+  progress.reset();
   if (!cause) {
     fmt::print("{}\n", cause.error());
     return kWell;
   }
   fmt::print("{}", chart(*cause));
   if (cause->was_cut_short)
-    fmt::print("The time limit was reached before the deciding step was found; raise --seconds.\n");
+    fmt::print("The budget was used up before one step was singled out; raise --runs or --seconds.\n");
   if (!asked.evidence.is_unwanted) {
     RunSettings run;
     run.seed = asked.seed;
-    run.choices = found->start.choices.get();
+    run.choices = settings.start.choices.get();
     run.oracles_off = asked.invocation.oracles_off;
-    const std::string folder =
-        leave_evidence(stdout, settings.trials.source(), run, asked.invocation,
-                       place_of(asked.invocation, asked.seed, asked.evidence), {{}, curve_of(*cause)});
+    const EvidencePlace place = minimizes ? EvidencePlace{minimal_folder(asked)}
+                                          : place_of(asked.invocation, asked.seed, asked.evidence);
+    const std::string folder = leave_evidence(stdout, settings.trials.source(), run, asked.invocation, place,
+                                              {{}, curve_of(*cause)});
     if (!folder.empty() &&
         !write_file((std::filesystem::path(folder) / "cause.json").string(), json_text(*cause)))
       return kCannotWrite;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <cstdio>
 #include <memory>
 #include <utility>
@@ -14,6 +15,11 @@
 #include "sim/run/determinism.h"
 
 namespace pawl::sim {
+namespace {
+
+constexpr std::uint64_t kAssuredRuns = 40;
+
+}  // namespace
 
 std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
   std::vector<Option> options{
@@ -29,8 +35,14 @@ std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
   add_isolation(options, run.isolation);
   options.push_back(
       {.name = "--seconds",
-       .about = "wall-clock time limit in seconds (default: 60 CPU seconds for each job)",
+       .about = "end the search after this many wall-clock seconds",
        .place = Bounded<double, std::optional<double>>{&run.wall_seconds, kSecondsMin, kSecondsMax}});
+  options.push_back(
+      {.name = "--runs",
+       .about = fmt::format("end the search after this many runs (default: {}, or as many as fit into 60 CPU "
+                            "seconds for each job, if that is more)",
+                            kAssuredRuns),
+       .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&run.runs, 1, kCountMax}});
   return options;
 }
 
@@ -71,21 +83,20 @@ bool is_repeatable(const FailingRun& run, const Found& found) {
   return false;
 }
 
-std::chrono::nanoseconds seconds_of(const FailingRun& run) {
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(
-      std::chrono::duration<double>(run.wall_seconds.value_or(run.seconds)));
-}
-
 TrialSettings trials_of(const FailingRun& run, const ScenarioFile& scenario) {
   TrialSettings settings;
   settings.source = scenario.runs;
   settings.job_count = run.jobs;
   settings.oracles_off = run.invocation.oracles_off;
+  settings.runs_max = run.runs;
+  settings.assured_runs = run.wall_seconds ? 0 : run.runs.value_or(kAssuredRuns);
+  settings.is_stopped = is_interrupted;
+  settings.are_runs_costly = scenario.has_sites;
+  if (run.runs && !run.wall_seconds) return settings;
   // By default a busy machine searches as far as an idle one.
   settings.spent = [begin = std::chrono::steady_clock::now(), cpu_begin = cpu_time_with_workers(), run] {
     const std::chrono::duration<double> wall = std::chrono::steady_clock::now() - begin;
     const std::chrono::duration<double> cpu = cpu_time_with_workers() - cpu_begin;
-    if (is_interrupted()) return 1.0;
     return run.wall_seconds ? wall.count() / *run.wall_seconds : cpu.count() / (run.seconds * run.jobs);
   };
   return settings;

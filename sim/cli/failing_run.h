@@ -1,7 +1,6 @@
 #pragma once
 // A failing run that is to be looked into: named by its seed or its choices, for so long, on so many threads.
 
-#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,12 +15,13 @@ namespace pawl::sim {
 struct FailingRun {
   Invocation invocation;
   std::uint64_t seed = 1;
-  /// The budget of a search, in CPU seconds for each job, unless there is one in `wall_seconds`.
+  /// The budget of a search, in CPU seconds for each job, unless there is one in `wall_seconds` or `runs`.
   double seconds = 60;
   std::uint32_t jobs = 1;
   EvidencePlace evidence;
   Isolation isolation{};
   std::optional<double> wall_seconds{};
+  std::optional<std::uint64_t> runs{};
 };
 
 /// The options that name it.
@@ -38,9 +38,7 @@ std::optional<Found> find(const Subject& subject, FailingRun& run);
 /// Whether the run is the same each time, as every search requires. Prints the violation if it is not.
 bool is_repeatable(const FailingRun& run, const Found& found);
 
-std::chrono::nanoseconds seconds_of(const FailingRun& run);
-
-/// Trials of it from now on, until the time is used up or a signal comes.
+/// Trials of it from now on, until the budget is used up or a signal comes.
 TrialSettings trials_of(const FailingRun& run, const ScenarioFile& scenario);
 
 }  // namespace pawl::sim

@@ -14,6 +14,7 @@
 #include "sim/cli/search_progress.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
+#include "sim/evidence/minimal_story.h"
 
 namespace pawl::sim {
 namespace {
@@ -29,8 +30,9 @@ void tell(std::FILE* out, const Minimized& minimized) {
   fmt::print(out, "{} choices, {} of them non-default, {} events -> {} choices, {} events ({} runs{})\n",
              minimized.choices_at_first, minimized.size_at_first, minimized.events_at_first, smallest.size(),
              smallest.result.events, minimized.runs,
-             minimized.was_cut_short ? "; time limit reached, raise --seconds to continue" : "");
+             minimized.was_cut_short ? "; the budget is used up, raise --runs or --seconds" : "");
   if (smallest.size() <= kShownMax) fmt::print(out, "{}", to_text(smallest.choices));
+  fmt::print(out, "{}", story_lines(minimized.story));
 }
 
 /// The scenario with these choices, and a word on what they show.
@@ -48,27 +50,29 @@ std::string minimal_folder(const FailingRun& run) {
   return evidence_folder(run.invocation, run.seed, run.evidence.folder, kMinimalSuffix).string();
 }
 
-ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found, const std::string& save) {
+std::optional<Minimized> minimize_and_tell(std::FILE* out, const FailingRun& run, const Found& found) {
   MinimizeSettings settings;
   settings.trials = trials_of(run, found.scenario);
   settings.start = found.start;
   std::optional<SearchProgress> progress(std::in_place);
-  settings.trials.spent = [&progress, spent = settings.trials.spent] {
-    const double share = spent();
-    if (progress) progress->show(share);
-    return share;
+  settings.trials.show_share = [&](double share, std::uint64_t runs) { progress->show(share, runs); };
+  settings.show = [&](std::string_view doing, const Smallest& smallest) {
+    progress->set_words(fmt::format("{} ({} choices so far)", doing, smallest.size()));
   };
-  settings.show = [&](std::string_view doing, const Smallest& smallest, std::uint64_t runs) {
-    progress->set_words(fmt::format("{}: {} choices, {} events, {} runs", doing, smallest.size(),
-                                    smallest.result.events, runs));
-  };
-  const auto minimized = minimize(settings);
+  auto minimized = minimize(settings);
   progress.reset();
   if (!minimized) {
     fmt::print(out, "{}\n", minimized.error());
-    return kWell;
+    return std::nullopt;
   }
   tell(out, *minimized);
+  std::fflush(out);
+  return std::move(*minimized);
+}
+
+ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found, const std::string& save) {
+  const std::optional<Minimized> minimized = minimize_and_tell(out, run, found);
+  if (!minimized) return kWell;
   if (!save.empty()) {
     if (!write_file(save, regression_text(found.scenario, *minimized, save))) return kCannotWrite;
     fmt::print(out, "  scenario: {}\n", save);
@@ -81,7 +85,7 @@ ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found
   smallest.choices = &minimized->smallest.choices;
   smallest.oracles_off = run.invocation.oracles_off;
   const Invocation invocation = with_evidence(run.invocation, {folder.string()});
-  const std::string written = leave_evidence(out, settings.trials.source(), smallest, invocation,
+  const std::string written = leave_evidence(out, found.scenario.runs(), smallest, invocation,
                                              {folder.string()}, {to_text(minimized->smallest.choices), {}});
   if (written.empty()) return kViolation;
   if (!write_file(file.string(), regression_text(found.scenario, *minimized, file))) return kCannotWrite;

@@ -9,7 +9,10 @@
 
 namespace pawl::sim {
 
-/// Makes the run small and tells about it on `out`; its evidence goes into a folder of its own, unless none
+/// Makes the run small, and tells its story on `out`. Nothing if it has no violation.
+std::optional<Minimized> minimize_and_tell(std::FILE* out, const FailingRun& run, const Found& found);
+
+/// Does the same; its evidence goes into a folder of its own, unless none
 /// is wanted, and the scenario into it and into the file `save`, unless that is empty. Ends with kViolation,
 /// or with what went wrong.
 ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found, const std::string& save);

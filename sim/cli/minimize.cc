@@ -63,7 +63,8 @@ Verb minimize_verb(const Subject& subject, const std::string& program) {
                        .about = "also model-check the core, and write any violation to this file as a test",
                        .place = &asked->test,
                        .is_output = true});
-  return {"minimize", "shrink a failing run to the fewest choices that fail in the same way",
+  return {"minimize",
+          "shrink a failing run to the fewest faults, calls and choices that fail in the same way",
           std::move(options), [&subject, asked] { return minimize_run(subject, *asked); }};
 }
 

@@ -531,7 +531,8 @@ std::vector<Option> results_options(AskedToRun& asked) {
        .place = &asked.goes_on,
        .excludes = "--stop"},
       {.name = "--minimize",
-       .about = "also minimise the first violation of each oracle, for up to a CPU minute per job each",
+       .about =
+           "also minimise the first violation of each oracle, each with the default budget of `minimize`",
        .place = &asked.minimizes},
       {.name = "--marks",
        .about = "print which coverage points the runs hit and missed",

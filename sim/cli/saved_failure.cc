@@ -89,7 +89,7 @@ Trials trials_of_scenario(const ScenarioFile& scenario, const Isolation& isolati
                           const Invocation& invocation) {
   return Trials({.source = with_run_limit(isolate(scenario.runs, 1, isolation), std::nullopt),
                  .oracles_off = invocation.oracles_off,
-                 .spent = [] { return is_interrupted() ? 1.0 : 0.0; }});
+                 .is_stopped = is_interrupted});
 }
 
 std::optional<Trial> search_with_progress(Trials& trials, const ChoiceList& choices,
@@ -97,7 +97,7 @@ std::optional<Trial> search_with_progress(Trials& trials, const ChoiceList& choi
   SearchProgress progress;
   return search_around(trials, choices, is_sought, [&](std::size_t done, std::size_t count) {
     progress.set_words("searching the runs close to the failure");
-    progress.show(static_cast<double>(done) / static_cast<double>(count));
+    progress.show(static_cast<double>(done) / static_cast<double>(count), done);
   });
 }
 

@@ -2,6 +2,7 @@
 // How far a search has got, on standard error: a bar on a terminal, and elsewhere a line now and then.
 
 #include <chrono>
+#include <cstdint>
 #include <mutex>
 #include <string>
 
@@ -14,8 +15,8 @@ class SearchProgress {
  public:
   /// What the search is doing now.
   void set_words(std::string words);
-  /// `share` of the budget is used up.
-  void show(double share);
+  /// `share` of the budget is used up, by so many runs.
+  void show(double share, std::uint64_t runs);
 
  private:
   std::mutex mutex_;

@@ -18,6 +18,7 @@
 #include "checker/history/event_reader.h"
 #include "checker/page/page_of.h"
 #include "sim/base/secrets.h"
+#include "sim/base/strings.h"
 #include "sim/base/user_files.h"
 #include "sim/evidence/failure_record.h"
 #include "sim/evidence/named_values.h"
@@ -26,6 +27,7 @@
 #include "sim/oracle/builtin.h"
 #include "sim/oracle/history_check.h"
 #include "sim/oracle/property_counts.h"
+#include "sim/run/system_calls.h"
 
 namespace pawl::sim {
 namespace {
@@ -279,6 +281,12 @@ std::expected<void, std::string> write_evidence(const Runner& runner, const RunS
                          .calls_in_question = {},
                          .checker_says = {},
                          .insight = insight};
+  if (seen.result.figure(kSystemCallsFigure) > 0) {
+    timeline.exec_command =
+        fmt::format("{} exec {}", shell_word(invocation.program), shell_word(path.string()));
+    timeline.gdb_command =
+        fmt::format("{} gdb {}", shell_word(invocation.program), shell_word(path.string()));
+  }
   if (!seen.result.checker_model.empty()) add_judgement(seen, folder, timeline);
   timeline.has_plots = !seen.result.performance.is_empty();
   if (timeline.has_plots)

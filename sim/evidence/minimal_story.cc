@@ -6,11 +6,11 @@
 #include <span>
 
 #include "sim/base/strings.h"
+#include "sim/choice/hold_choices.h"
 
 namespace pawl::sim {
 namespace {
 
-constexpr std::string_view kHoldName = "hold";
 /// Of the faults, and of the calls between two faults.
 constexpr std::size_t kFaultsShownMax = 10;
 constexpr std::size_t kCallsShownMax = 6;
@@ -28,7 +28,7 @@ std::string counted(std::size_t count, std::string_view noun) {
 std::vector<const Story::Fault*> faults_in_order(const Story& story) {
   std::vector<const Story::Fault*> faults;
   for (const Story::Fault& fault : story.faults())
-    if (fault.name != kHoldName) faults.push_back(&fault);
+    if (fault.name != kHoldFaultName) faults.push_back(&fault);
   std::ranges::sort(faults, {}, [](const Story::Fault* fault) { return std::pair(fault->from.ns, fault); });
   return faults;
 }

@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "sim/base/strings.h"
+#include "sim/trace/trace_lines.h"
 
 namespace pawl::sim {
 namespace {
@@ -30,21 +31,56 @@ bool is_usual_host(std::string_view word) {
   return (word.front() == 'c' || word.front() == 'n') && word.size() <= 3 && is_digit(word.back());
 }
 
-/// What a message between two hosts carries. Empty for another line of a trace, for the query of a
-/// property, and for a list of all values.
-std::string_view payload_of(std::string_view line) {
-  constexpr std::size_t kLineSizeMax = 400;
+/// A run is full of such numbers: versions, counts, pages and flags.
+bool is_small_number(std::string_view value) {
+  return value.size() <= 3 && std::ranges::all_of(value, is_digit);
+}
+
+bool is_name_of_id(std::string name) {
+  const bool ends_in_id = name.ends_with("_id") || name.ends_with("Id") || name.ends_with("ID");
+  std::ranges::transform(name, name.begin(), [](unsigned char letter) { return std::tolower(letter); });
+  // The protocol of nodes numbers its own messages.
+  if (name == "msg_id") return false;
+  return ends_in_id ||
+         std::ranges::count(std::array<std::string_view, 5>{"id", "key", "element", "message", "number"},
+                            name) > 0;
+}
+
+/// Of a small number between these two texts.
+bool is_identifying_field(std::string_view before, std::string_view after) {
+  if (!after.empty() && !std::string_view("/?&,;)]}'\"` ").contains(after.front())) return false;
+  if (before.ends_with('/')) return !before.ends_with("HTTP/");
+  const bool is_quoted = before.ends_with('\'') || before.ends_with('"');
+  if (is_quoted) before.remove_suffix(1);
+  // The first column of an inserted row.
+  if (before.ends_with(" (")) return true;
+  const std::size_t sign = before.find_last_not_of(' ');
+  if (sign == std::string_view::npos || (before[sign] != '=' && before[sign] != ':')) return is_quoted;
+  // A key such as account:1.
+  if (before.back() == ':' && sign > 0 && std::isalpha(static_cast<unsigned char>(before[sign - 1])) != 0)
+    return true;
+  std::string_view name = before.substr(0, sign);
+  name = name.substr(0, name.find_last_not_of(" \"") + 1);
+  const auto begin = std::find_if_not(name.rbegin(), name.rend(), is_in_value).base();
+  return is_name_of_id(std::string(begin, name.end()));
+}
+
+bool line_carries_value(std::string_view line, std::string_view value) {
   const std::size_t arrow = line.find(" -> ");
   const std::size_t colon = line.find(": ");
-  if (arrow >= colon || colon == std::string_view::npos || line.size() > kLineSizeMax) return {};
-  const std::string_view hosts = line.substr(0, colon);
-  return hosts.contains(" properties -> ") || hosts.ends_with(" -> properties") ? "" : line.substr(colon + 2);
+  if (arrow >= colon || colon == std::string_view::npos) return false;
+  const std::string_view before = line.substr(0, arrow);
+  return carries_value(before.substr(before.rfind(' ') + 1), line.substr(arrow + 4, colon - arrow - 4),
+                       line.substr(colon + 2), value);
 }
 
 bool tells_fault(std::string_view line, std::string_view value) {
-  if (line.contains("-reply@") && !has_value(line, value)) return false;
-  const std::string_view start = line.substr(0, line.find(": "));
-  return start.contains(" FAULT ") || (start.contains(" gets ") && start.contains('@'));
+  return is_fault_line(line) && (!line.contains("-reply@") || has_value(line, value));
+}
+
+bool logs_value(std::string_view line, std::string_view value) {
+  return is_log_line(line) && !line.contains(" properties log: ") &&
+         has_value(line.substr(line.find(": ")), value);
 }
 
 ValueTrail trail_of(std::string_view trace, const std::string& value) {
@@ -56,10 +92,11 @@ ValueTrail trail_of(std::string_view trace, const std::string& value) {
        lines.size() < kLinesMax && (end = trace.find('\n', at)) != std::string_view::npos;
        at = end + 1, ++number) {
     const std::string_view line = trace.substr(at, end - at);
-    const bool carries = has_value(payload_of(line), value);
+    const bool carries = line_carries_value(line, value);
     if (carries && lines.empty()) trail = {value, number, at};
-    if (carries || (!lines.empty() && tells_fault(line, value))) lines.push_back(line);
-    if (carries) wanted_count = lines.size();
+    const bool has_it = carries || (!lines.empty() && logs_value(line, value));
+    if (has_it || (!lines.empty() && tells_fault(line, value))) lines.push_back(line);
+    if (has_it) wanted_count = lines.size();
   }
   // The first fault after its last appearance may be the reason why there is no more.
   lines.resize(std::min(lines.size(), wanted_count + 1));
@@ -104,13 +141,31 @@ std::vector<std::string> values_named_in(std::string_view text) {
 bool has_value(std::string_view text, std::string_view value) {
   const bool is_number = is_digit(value.front());
   for (std::size_t at = text.find(value); at != std::string_view::npos; at = text.find(value, at + 1)) {
-    const char before = at == 0 ? ' ' : text[at - 1];
-    const char after = at + value.size() == text.size() ? ' ' : text[at + value.size()];
-    // Neither the fraction of a number nor a parameter such as $1.
-    if (is_in_word(before) || (is_number && (before == '.' || before == '$'))) continue;
-    if (value.back() == '-' ? is_in_word(after) : !is_in_word(after)) return true;
+    const std::string_view before = text.substr(0, at);
+    const std::string_view after = text.substr(at + value.size());
+    const char previous = before.empty() ? ' ' : before.back();
+    const char next = after.empty() ? ' ' : after.front();
+    // It is neither a part of a version or a date, nor a parameter such as $1.
+    if (is_in_word(previous) || (is_number && (previous == '.' || previous == '$'))) continue;
+    if (next == '.' && after.size() > 1 && is_digit(after[1])) continue;
+    if (value.back() == '-') {
+      if (previous != '-' && is_in_word(next) && !is_digit(next)) return true;
+    } else if (is_small_number(value) ? is_identifying_field(before, after) : !is_in_word(next)) {
+      return true;
+    }
   }
   return false;
+}
+
+bool carries_value(std::string_view from, std::string_view to, std::string_view text,
+                   std::string_view value) {
+  constexpr std::size_t kTextSizeMax = 400;
+  if (text.size() > kTextSizeMax || from == "properties" || to == "properties") return false;
+  // A reply has a small number only through its request.
+  if (const std::size_t request = text.rfind("reply to ");
+      request != std::string_view::npos && is_small_number(value))
+    text.remove_prefix(request);
+  return has_value(text, value);
 }
 
 }  // namespace pawl::sim

@@ -13,8 +13,13 @@ namespace pawl::sim {
 /// Finds Violation::values in what a program has printed.
 std::vector<std::string> values_named_in(std::string_view text);
 
-/// Whether the value stands in the text, other than as a part of a longer word or number.
+/// Whether the value stands in the text, other than as a part of a longer word or number. A small number must
+/// be a whole field that can identify something, such as a segment of a path.
 bool has_value(std::string_view text, std::string_view value);
+
+/// Whether this message belongs to the story of the value. Lists of all values do not, and neither do the
+/// queries of properties.
+bool carries_value(std::string_view from, std::string_view to, std::string_view text, std::string_view value);
 
 /// Where a value travels in a trace.
 struct ValueTrail {
@@ -23,7 +28,7 @@ struct ValueTrail {
   /// Of the first such message. Lines count from 1.
   std::size_t first_line = 0;
   std::size_t first_offset = 0;
-  /// The first lines that have the value, and the faults between them.
+  /// The first messages and log lines that have the value, and the faults between them.
   std::string lines{};
 };
 ValueTrail trail_in(std::string_view trace, const Violation& violation);

@@ -8,6 +8,7 @@
 #include "checker/history/markup.h"
 #include "checker/history/value.h"
 #include "sim/base/strings.h"
+#include "sim/evidence/named_values.h"
 
 namespace pawl::sim {
 namespace {
@@ -218,12 +219,25 @@ void add_cause(Json& json, const CauseCurve& cause) {
   json.field("jump", cause.jump_event);
 }
 
+/// The rows of the flights that carry the value.
+void add_carriers(Json& json, const Story& story, std::string_view value) {
+  const std::vector<std::string_view>& names = story.vocabulary().hosts;
+  const auto name = [&](HostNumber host) { return host > 0 && host <= names.size() ? names[host - 1] : ""; };
+  std::uint64_t row = 0;
+  json.rows("carriers", story.flights(), [&](const Story::Flight& it) {
+    if (!value.empty() && carries_value(name(it.from), name(it.to), it.told.text, value)) json.add(row);
+    ++row;
+  });
+}
+
 std::string data_of(const TimelineInput& input) {
   const Story& story = input.story;
   Json json;
   json.open('{');
   json.field("title", std::string_view(input.title));
   json.field("replay", std::string_view(input.replay));
+  json.field("exec", std::string_view(input.exec_command));
+  json.field("gdb", std::string_view(input.gdb_command));
   json.field("checker", std::string_view(input.checker_says));
   json.field("minimised", std::string_view(input.insight.minimised));
   json.field("named", std::string_view(input.named_value));
@@ -235,6 +249,7 @@ std::string data_of(const TimelineInput& input) {
   add_standings(json, story);
   add_steps(json, story);
   add_traffic(json, story);
+  add_carriers(json, story, input.named_value);
   add_calls(json, input);
   add_cause(json, input.insight.cause);
   json.close('}');

@@ -54,6 +54,9 @@ struct TimelineInput {
   bool has_plots = false;
   /// The page opens where this value, which the violation names, first appears. May be empty.
   std::string named_value{};
+  /// The commands `exec` and `gdb` up to the directory. Both are empty unless the hosts run real programs.
+  std::string exec_command{};
+  std::string gdb_command{};
 };
 
 /// The whole page. About 200 bytes a message, 50 a step.

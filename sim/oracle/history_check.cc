@@ -71,18 +71,23 @@ std::string count_suffix(const checker::Result& result) {
   return text;
 }
 
+/// A workload's element 65 travels as 65-LETTERS.
+std::vector<std::string> forms_of_element(const std::string& number) { return {number + '-', number}; }
+
 /// Returns the element that the counterexample is about, if its operations have one.
 std::vector<std::string> values_at_fault(const checker::History& history, const checker::Result& result) {
   for (const checker::PartResult& part : result.parts)
     for (const std::uint32_t index : part.core)
       for (const checker::Value& value :
            {history.operations[index].argument, history.operations[index].result}) {
-        // A workload's element 65 travels as 65-LETTERS.
-        if (const auto* number = value.integer())
-          return {fmt::format("{}-", *number), std::to_string(*number)};
+        if (const auto* number = value.integer()) return forms_of_element(std::to_string(*number));
         if (value.text() != nullptr && !value.text()->empty()) return {*value.text()};
       }
-  return {};
+  // The only call of a duplicate is a read of all elements, and the reason begins with the one at fault.
+  const std::size_t end = result.reason.find_first_not_of("0123456789");
+  if (end == 0 || end == std::string::npos || !result.reason.substr(end).starts_with(" appears twice"))
+    return {};
+  return forms_of_element(result.reason.substr(0, end));
 }
 
 }  // namespace

@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <optional>
+#include <set>
 #include <utility>
+
+#include "sim/trace/trace_lines.h"
 
 namespace pawl::sim {
 namespace {
@@ -22,11 +26,13 @@ class CauseSearch {
   explicit CauseSearch(const CauseSettings& settings) : settings_(settings), trials_(settings.trials) {}
 
   std::expected<Cause, std::string> search() {
+    Story story;
     RunSettings timed;
+    timed.story = &story;
     timed.progress = [&](const RunProgress& progress) {
       if (progress.stage == RunProgress::Stage::Event) event_times_.push_back(progress.at);
     };
-    const double spent_before = settings_.trials.spent();
+    const double spent_before = trials_.spent();
     const RunResult failing = trials_.run(settings_.start, timed);
     if (!failing.violation) return std::unexpected("the run has no violation: there is nothing to explain");
     cause_.violation = *failing.violation;
@@ -34,11 +40,14 @@ class CauseSearch {
     // The checker says only in the end that a run went wrong long before.
     const std::uint64_t step = failing.violation->step;
     const std::uint64_t last = step > 0 ? std::min(step, failing.events) : failing.events;
-    fit_into_time(last, settings_.trials.spent() - spent_before);
+    fit_into_time(last, trials_.spent() - spent_before);
+    note_faults(story);
+    trials_.assure_runs(1);
     look_around(last);
     narrow_down();
-    cause_.lines = trace_between(cause_.before_jump.event, cause_.after_jump.event);
-    cause_.was_cut_short = !is_certain() && cause_.after_jump.event - cause_.before_jump.event > 1;
+    if (cause_.has_jump) cause_.lines = trace_between(cause_.before_jump.event, cause_.after_jump.event);
+    cause_.was_cut_short = trials_.is_over() && !is_certain() &&
+                           (!cause_.has_jump || cause_.after_jump.event - cause_.before_jump.event > 1);
     cause_.runs = trials_.run_count();
     return std::move(cause_);
   }
@@ -53,7 +62,17 @@ class CauseSearch {
     };
     while (cost() > 1 && point_count_ > kPointsMin) --point_count_;
     while (cost() > 1 && branch_count_ > kBranchesMin) --branch_count_;
-    if (cost() > 1 && settings_.warn) settings_.warn(cost());
+    // A few runs do more at the faults than on a grid.
+    if (cost() > 1) point_count_ = 1;
+  }
+
+  /// The moments just before and after a fault has struck are the likeliest to decide.
+  void note_faults(const Story& story) {
+    for (const Story::Fault& fault : story.faults()) {
+      const auto [first, end] = std::ranges::equal_range(event_times_, fault.from);
+      fault_events_.insert(static_cast<std::uint64_t>(first - event_times_.begin()));
+      fault_events_.insert(static_cast<std::uint64_t>(end - event_times_.begin()));
+    }
   }
 
   SimTime time_of(std::uint64_t event) const {
@@ -75,25 +94,40 @@ class CauseSearch {
            });
   }
 
-  /// Halves the piece of the run in which the share rises most, until it is one step.
+  /// The places of two points whose confidence intervals lie apart, with no such pair within them. Of
+  /// several, it is the one with the greatest rise.
+  std::optional<std::pair<std::size_t, std::size_t>> find_jump() const {
+    const std::vector<CausePoint>& points = cause_.points;
+    std::optional<std::pair<std::size_t, std::size_t>> best;
+    const auto rise = [&](const auto& pair) {
+      return points[pair.second].share() - points[pair.first].share();
+    };
+    std::size_t first_unused = 0;
+    for (std::size_t after = 1; after < points.size(); ++after)
+      for (std::size_t before = after; before-- > first_unused;) {
+        if (bounds_of(points[before]).high >= bounds_of(points[after]).low) continue;
+        if (!best || rise(std::pair(before, after)) > rise(*best)) best = {before, after};
+        first_unused = before + 1;
+      }
+    return best;
+  }
+
+  /// Halves the piece of the jump in which the share rises most, until it is one step.
   void narrow_down() {
-    if (cause_.points.size() < 2) {
-      // There was no time for more: what is known is that it failed by its end.
-      cause_.after_jump = cause_.points.back();
-      return;
-    }
-    std::size_t place = steepest(0, cause_.points.size() - 1);
-    while (true) {
+    for (auto jump = find_jump(); jump; jump = find_jump()) {
+      cause_.has_jump = true;
+      cause_.before_jump = cause_.points[jump->first];
+      cause_.after_jump = cause_.points[jump->second];
+      const std::size_t place = steepest(jump->first, jump->second);
       const std::uint64_t from = cause_.points[place].event;
       const std::uint64_t to = cause_.points[place + 1].event;
-      if (to - from <= 1 || trials_.is_over() || is_certain()) break;
+      if (to - from <= 1 || trials_.is_over()) return;
       const std::size_t known = cause_.points.size();
-      add(judge(from + (to - from) / 2));
-      if (cause_.points.size() == known) break;
-      place = steepest(place, place + 2);
+      const std::vector<std::uint64_t> at_faults(fault_events_.upper_bound(from),
+                                                 fault_events_.lower_bound(to));
+      add(judge(at_faults.empty() ? from + (to - from) / 2 : at_faults[at_faults.size() / 2]));
+      if (cause_.points.size() == known) return;
     }
-    cause_.before_jump = cause_.points[place];
-    cause_.after_jump = cause_.points[place + 1];
   }
 
   /// The place of the point behind which the share rises most, among those of [from, to).
@@ -120,25 +154,26 @@ class CauseSearch {
     const auto place = std::ranges::lower_bound(cause_.points, point.event, {}, &CausePoint::event);
     if (place != cause_.points.end() && place->event == point.event) return;
     cause_.points.insert(place, point);
-    if (settings_.show) settings_.show(cause_.points.size(), trials_.run_count());
-  }
-
-  std::vector<std::string> trace_until(std::uint64_t event) {
-    std::vector<std::string> lines;
-    if (event == 0) return lines;
-    RunSettings more;
-    more.events_max = event;
-    more.trace = [&](const std::string& line) { lines.push_back(line); };
-    trials_.run(settings_.start, more);
-    return lines;
+    if (settings_.show) settings_.show(cause_.points.size());
   }
 
   /// What happened in the events behind the first `from`, up to `to`.
   std::vector<std::string> trace_between(std::uint64_t from, std::uint64_t to) {
     constexpr std::size_t kLinesMax = 200;
-    const std::size_t known = trace_until(from).size();
-    std::vector<std::string> lines = trace_until(to);
-    lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(std::min(known, lines.size())));
+    std::vector<std::string> lines;
+    std::uint64_t events = 0;
+    RunSettings more;
+    more.events_max = to;
+    more.progress = [&](const RunProgress& progress) {
+      if (progress.stage == RunProgress::Stage::Start) events = 0;
+      if (progress.stage == RunProgress::Stage::Event) ++events;
+    };
+    more.trace = [&](const std::string& line) {
+      if (events > from) lines.push_back(line);
+    };
+    trials_.run(settings_.start, more);
+    if (to - from > 1 && lines.size() > kLinesMax / 10)
+      std::erase_if(lines, [](const std::string& line) { return !is_fault_line(line); });
     if (lines.size() > kLinesMax) lines.resize(kLinesMax);
     return lines;
   }
@@ -149,6 +184,7 @@ class CauseSearch {
   std::uint64_t point_count_ = std::max<std::uint64_t>(settings_.point_count, 1);
   std::uint64_t branch_count_ = settings_.branch_count;
   std::vector<SimTime> event_times_;
+  std::set<std::uint64_t> fault_events_;
   std::uint64_t next_seed_ = 0;
 };
 

@@ -38,16 +38,15 @@ struct Cause {
   Failure failure;
   /// By event, from 0, the base rate, to the violation, which is certain.
   std::vector<CausePoint> points;
-  /// The share rises most between these two points: one step apart, unless the time was over before.
+  /// The samples show that the share rises between these two points, and between no two within them. Without
+  /// has_jump they mean nothing.
   CausePoint before_jump;
   CausePoint after_jump;
-  /// The trace of the steps between them.
+  bool has_jump = false;
+  /// The trace of the steps between them. Of a long trace it has only the faults.
   std::vector<std::string> lines;
   std::uint64_t runs = 0;
   bool was_cut_short = false;
-
-  /// Whether one step stands out at all: a failure may be certain, or as likely, from the beginning.
-  bool has_jump() const { return after_jump.share() - before_jump.share() >= 0.2; }
 };
 
 struct CauseSettings {
@@ -58,9 +57,7 @@ struct CauseSettings {
   std::uint64_t point_count = 12;
   std::uint64_t branch_count = 24;
   /// Told now and then, on the calling thread, how many moments were judged.
-  std::function<void(std::uint64_t points, std::uint64_t runs)> show;
-  /// Told at the start if even the fewest would take so many times the time that there is.
-  std::function<void(double times)> warn;
+  std::function<void(std::uint64_t points)> show;
 };
 
 /// An error says why there is nothing to explain.

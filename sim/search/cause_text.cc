@@ -28,7 +28,7 @@ std::string bar_of(const CausePoint& point) {
 }
 
 std::string line_of(const Cause& cause, const CausePoint& point) {
-  const bool is_jump = cause.has_jump() && point.event == cause.after_jump.event;
+  const bool is_jump = cause.has_jump && point.event == cause.after_jump.event;
   if (point.event == cause.points.back().event)
     return fmt::format("{:>9} {:>11} [{}] the violation{}\n", point.event, time_text(point.at), bar_of(point),
                        is_jump ? "  <- jump" : "");
@@ -51,23 +51,21 @@ std::string chart(const Cause& cause) {
       "    event        time\n",
       cause.violation.oracle, cause.violation.step);
   for (const CausePoint& point : cause.points) text += line_of(cause, point);
-  if (!cause.has_jump()) {
-    text += "No step stands out: the failure was about as likely from the beginning.\n";
-    if (cause.points.size() > 1 && cause.points.front().event == 0 && cause.points.front().share() > 0.5)
-      text +=
-          "Most seeds fail in this way, so it takes no luck. `minimize` shows the few things that it "
-          "needs.\n";
+  if (!cause.has_jump) {
+    text += "These samples show no step at which the failure became more likely.\n";
+    if (cause.points.size() > 1 && cause.points.front().event == 0 &&
+        bounds_of(cause.points.front()).low > 0.5)
+      text += "Most seeds fail in this way from the start, so it takes no luck.\n";
     return text;
   }
   const std::uint64_t steps = cause.after_jump.event - cause.before_jump.event;
   text += fmt::format(
-      "It jumps from {:.0f} % to {:.0f} % {}, at {}:\n", cause.before_jump.share() * 100,
+      "It rises from {:.0f} % to {:.0f} % {}, {} {}{}\n", cause.before_jump.share() * 100,
       cause.after_jump.share() * 100,
       steps == 1 ? fmt::format("in event {}", cause.after_jump.event)
                  : fmt::format("in the events {} to {}", cause.before_jump.event + 1, cause.after_jump.event),
-      time_text(cause.after_jump.at));
+      steps == 1 ? "at" : "until", time_text(cause.after_jump.at), cause.lines.empty() ? "." : ":");
   for (const std::string& line : cause.lines) text += "  " + line + '\n';
-  if (cause.lines.empty()) text += "  (this event has no trace lines)\n";
   return text;
 }
 
@@ -76,16 +74,15 @@ std::string json_text(const Cause& cause) {
   for (const CausePoint& point : cause.points) points += (points.empty() ? "\n  " : ",\n  ") + json_of(point);
   std::string lines;
   for (const std::string& line : cause.lines) lines += (lines.empty() ? "\n  " : ",\n  ") + json_quoted(line);
+  const std::string jump = fmt::format(
+      R"({{"from": {}, "to": {}, "at_ns": {}, "share_before": {:.4f}, "share_after": {:.4f}, "lines": [{}]}})",
+      cause.before_jump.event, cause.after_jump.event, cause.after_jump.at.ns, cause.before_jump.share(),
+      cause.after_jump.share(), lines);
   return fmt::format(
       "{{\"oracle\": {}, \"about\": {}, \"step\": {}, \"at_ns\": {}, \"runs\": {}, \"cut_short\": {},\n"
-      "\"points\": [{}],\n"
-      "\"jump\": {{\"from\": {}, \"to\": {}, \"at_ns\": {}, \"share_before\": {:.4f}, \"share_after\": "
-      "{:.4f}, "
-      "\"lines\": [{}]}}}}\n",
+      "\"points\": [{}],\n\"jump\": {}}}\n",
       json_quoted(cause.failure.oracle), json_quoted(cause.failure.about), cause.violation.step,
-      cause.violation.at.ns, cause.runs, cause.was_cut_short, points, cause.before_jump.event,
-      cause.after_jump.event, cause.after_jump.at.ns, cause.before_jump.share(), cause.after_jump.share(),
-      lines);
+      cause.violation.at.ns, cause.runs, cause.was_cut_short, points, cause.has_jump ? jump : "null");
 }
 
 }  // namespace pawl::sim

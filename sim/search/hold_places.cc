@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/choice/hold_choices.h"
+#include "sim/search/whole_faults.h"
 
 namespace pawl::sim {
 namespace {
@@ -72,6 +73,7 @@ Trial new_run_at(std::span<const std::string> places, const Smallest& smallest, 
     for (const Choice& choice : choices)
       if (!stream.contains('.')) list.streams[stream][{choice.label, choice.number}] = {choice.value, 0};
   allow_places(places, smallest, list);
+  keep_faults(smallest, list);
   return trial_of(std::move(list), seed);
 }
 
@@ -127,9 +129,13 @@ void remove_holds(Trials& trials, Smallest& smallest) {
 
 }  // namespace
 
+bool remove_all_holds(Trials& trials, Smallest& smallest) {
+  return places_of_holds(smallest).empty() ||
+         take_first_failing(trials, {same_run_at({}, smallest)}, smallest);
+}
+
 void narrow_hold_places(Trials& trials, std::uint64_t& next_seed, Smallest& smallest) {
-  if (places_of_holds(smallest).empty() || take_first_failing(trials, {same_run_at({}, smallest)}, smallest))
-    return;
+  if (remove_all_holds(trials, smallest)) return;
   halve_places(trials, next_seed, smallest);
   // Among more holds, each removal shifts too much.
   if (holds_of(smallest).size() <= kRemovedHoldsMax) remove_holds(trials, smallest);

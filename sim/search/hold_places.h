@@ -9,6 +9,8 @@
 
 namespace pawl::sim {
 
+/// Tries the run without any. Returns whether it then has none.
+bool remove_all_holds(Trials& trials, Smallest& smallest);
 /// Does nothing to a run without holds.
 void narrow_hold_places(Trials& trials, std::uint64_t& next_seed, Smallest& smallest);
 /// Lets a partial list draw holds only where the smallest run has some.

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/choice/fault_choices.h"
 #include "sim/choice/stream.h"
 #include "sim/search/hold_places.h"
 
@@ -254,16 +255,21 @@ class HushedSearch {
 
 void remove_noise(Trials& trials, Smallest& smallest) {
   const auto attempt = [&](ChoiceList fewer) {
-    if (fewer.size() == smallest.size()) return;
+    if (fewer.size() == smallest.size()) return false;
     const std::vector<Trial> trial{trial_of(std::move(fewer))};
-    if (trials.first_failing(trial, smallest.failure, events_allowed(smallest)))
-      keep_if_smaller(trials, trial.front(), smallest);
+    return trials.first_failing(trial, smallest.failure, events_allowed(smallest)) &&
+           keep_if_smaller(trials, trial.front(), smallest);
   };
-  ChoiceList faults = smallest.choices;
-  std::erase_if(faults.streams, [](const auto& stream) {
-    return stream.first.contains('.') && !stream.first.starts_with("fault.");
-  });
-  attempt(std::move(faults));
+  const auto without_streams = [&](bool keeps_clients) {
+    ChoiceList fewer = smallest.choices;
+    std::erase_if(fewer.streams, [&](const auto& stream) {
+      return stream.first.contains('.') && !stream.first.starts_with(kFaultStreamPrefix) &&
+             !(keeps_clients && stream.first.starts_with("client."));
+    });
+    return fewer;
+  };
+  // The clients of real programs choose their operations, which are removed later.
+  if (attempt(without_streams(trials.are_runs_costly()))) return;
   ChoiceList without_jitter = smallest.choices;
   for (auto& [stream, choices] : without_jitter.streams)
     std::erase_if(choices, [](const auto& choice) { return is_jitter({{}, choice.first.label}); });

@@ -1,6 +1,6 @@
 #pragma once
 // Makes a failing run small: the fewest choices that differ from a quiet run and still fail in the same way,
-// so that a person sees what it takes.
+// so that a person sees what it takes. A run of real programs first loses its holds and whole faults.
 
 #include <cstdint>
 #include <expected>
@@ -18,7 +18,7 @@ struct MinimizeSettings {
   /// The failing run.
   Trial start;
   /// Told now and then, on the calling thread, what is being done and how small the run is.
-  std::function<void(std::string_view doing, const Smallest& smallest, std::uint64_t runs)> show;
+  std::function<void(std::string_view doing, const Smallest& smallest)> show;
 };
 
 struct Minimized {
@@ -29,10 +29,11 @@ struct Minimized {
   std::uint64_t events_at_first = 0;
   /// Runs that it took.
   std::uint64_t runs = 0;
-  /// The time was over before everything was tried.
+  /// The budget was used up before everything was tried.
   bool was_cut_short = false;
   /// As in FaultyRun.
   std::set<std::string> faults;
+  Story story = Story();
 };
 
 /// An error says why there is nothing to make small.

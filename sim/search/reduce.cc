@@ -1,18 +1,22 @@
 #include "sim/search/reduce.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "sim/choice/fault_choices.h"
 #include "sim/run/needs.h"
+#include "sim/search/whole_faults.h"
 
 namespace pawl::sim {
 namespace {
 
-using Name = std::pair<std::string, ChoiceList::Place>;
+using Name = ChoiceName;
 
 std::vector<Name> names_of(const ChoiceList& list) {
   std::vector<Name> names;
@@ -32,26 +36,60 @@ void erase(ChoiceList& list, const Name& name) {
 /// What is left out together.
 using Chunk = std::vector<Name>;
 
-/// Tries to leave out each of the chunks, in order; returns whether any could be.
-bool leave_out_each(Trials& trials, const std::vector<Chunk>& chunks, Smallest& smallest) {
-  bool is_smaller = false;
-  for (std::size_t begin = 0; begin < chunks.size() && !trials.is_over();) {
+ChoiceList without(const Chunk& chunk, const Smallest& smallest) {
+  ChoiceList fewer = smallest.choices;
+  std::set<std::string> with_fewer_faults;
+  for (const Name& name : chunk) {
+    erase(fewer, name);
+    if (name.second.label == kFaultStrikesLabel) with_fewer_faults.insert(name.first);
+  }
+  for (const std::string& stream : with_fewer_faults) renumber_after_removal(stream, smallest, fewer);
+  return fewer;
+}
+
+/// Tries to leave out each of the chunks, in order, until `removals_max` are gone; returns whether any could
+/// be.
+bool leave_out_each(Trials& trials, const std::vector<Chunk>& chunks, Smallest& smallest,
+                    std::size_t removals_max = SIZE_MAX) {
+  std::size_t removals = 0;
+  for (std::size_t begin = 0; begin < chunks.size() && removals < removals_max && !trials.is_over();) {
     // So many at once that no job waits, and few are made for nothing.
     std::vector<Trial> window;
     std::vector<std::size_t> places;
     std::size_t i = begin;
     for (; i < chunks.size() && window.size() < trials.job_count(); ++i) {
-      ChoiceList fewer = smallest.choices;
-      for (const Name& name : chunks[i]) erase(fewer, name);
+      ChoiceList fewer = without(chunks[i], smallest);
       if (fewer.size() == smallest.size()) continue;
       window.push_back(trial_of(std::move(fewer)));
       places.push_back(i);
     }
     const auto found = trials.first_failing(window, smallest.failure, events_allowed(smallest));
     begin = found ? places[*found] + 1 : i;
-    if (found) is_smaller = keep_if_smaller(trials, window[*found], smallest) || is_smaller;
+    if (found && keep_if_smaller(trials, window[*found], smallest)) ++removals;
   }
-  return is_smaller;
+  return removals > 0;
+}
+
+/// Joins each `count` neighbours.
+std::vector<Chunk> joined(const std::vector<Chunk>& units, std::size_t count) {
+  std::vector<Chunk> chunks;
+  for (std::size_t i = 0; i < units.size(); ++i) {
+    if (i % count == 0) chunks.emplace_back();
+    chunks.back().insert(chunks.back().end(), units[i].begin(), units[i].end());
+  }
+  return chunks;
+}
+
+/// Leaves out halves of the units, then quarters and so on. The failure is known to need at least one.
+void leave_out_stretches(Trials& trials, const std::function<std::vector<Chunk>()>& units_of,
+                         Smallest& smallest) {
+  for (std::size_t size = SIZE_MAX; size > 1 && !trials.is_over();) {
+    const std::vector<Chunk> units = units_of();
+    if (units.size() <= 1) return;
+    size = (std::min(size, units.size()) + 1) / 2;
+    const std::vector<Chunk> chunks = joined(units, size);
+    leave_out_each(trials, chunks, smallest, chunks.size() - 1);
+  }
 }
 
 /// One chunk for each value of `key_of`.
@@ -110,18 +148,31 @@ void leave_out_label(Trials& trials, std::string_view label, Smallest& smallest)
     std::erase_if(names, [&](const Name& name) { return name.second.label != label; });
     return names;
   };
+  if (leave_out_each(trials, {names_with_label()}, smallest)) return;
   std::map<std::string, Chunk> by_stream;
   for (const Name& name : names_with_label()) by_stream[name.first].push_back(name);
   std::vector<Chunk> streams;
+  streams.reserve(by_stream.size());
   for (auto& [stream, chunk] : by_stream) streams.push_back(std::move(chunk));
-  leave_out_each(trials, streams, smallest);
-  for (std::size_t size = SIZE_MAX; size > 1 && !trials.is_over();) {
+  leave_out_each(trials, streams, smallest, streams.size() - 1);
+  const auto in_order = [&] {
     // Those with equal numbers happen at about the same time.
     std::vector<Name> names = names_with_label();
     std::ranges::sort(names, {}, [](const Name& name) { return std::tie(name.second.number, name.first); });
-    size = std::max<std::size_t>(1, std::min(size, names.size()) / 2);
-    leave_out_each(trials, chunks_of(names, size), smallest);
-  }
+    return chunks_of(names, 1);
+  };
+  leave_out_stretches(trials, in_order, smallest);
+}
+
+void leave_out_faults(Trials& trials, Smallest& smallest) {
+  const std::vector<Chunk> faults = faults_of(smallest);
+  if (faults.empty() || leave_out_each(trials, joined(faults, faults.size()), smallest)) return;
+  std::vector<Chunk> unsuspected = faults;
+  std::erase_if(unsuspected,
+                [&](const Chunk& fault) { return is_named_by_verdict(fault.front(), smallest); });
+  if (!unsuspected.empty() && unsuspected.size() < faults.size())
+    leave_out_each(trials, joined(unsuspected, unsuspected.size()), smallest);
+  leave_out_stretches(trials, [&] { return faults_of(smallest); }, smallest);
 }
 
 void bring_near(Trials& trials, Smallest& smallest) {

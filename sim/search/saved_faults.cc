@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "sim/choice/fault_choices.h"
 #include "sim/run/site_faults.h"
+#include "sim/search/whole_faults.h"
 
 namespace pawl::sim {
 namespace {
@@ -66,12 +68,13 @@ std::vector<Trial> trials_around(ChoiceList list) {
   // With all the delays and schedules of a whole run, a seed would have nothing left to draw.
   if (list.size() > kForcedChoicesMax)
     std::erase_if(list.streams, [](const auto& stream) {
-      return stream.first.contains('.') && !stream.first.starts_with("fault.");
+      return stream.first.contains('.') && !stream.first.starts_with(kFaultStreamPrefix);
     });
   // The sites may be gone, so half of the seeds have the scenario's own faults instead.
   ChoiceList unnamed = without_site_faults(list);
   unnamed.streams[kSiteFaultStream].erase({kOnlyNamedFaults, 0});
-  std::erase_if(unnamed.streams, [](const auto& stream) { return stream.first.starts_with("fault."); });
+  std::erase_if(unnamed.streams,
+                [](const auto& stream) { return stream.first.starts_with(kFaultStreamPrefix); });
   for (std::uint64_t seed = 1; seed <= 2 * kSeedsAround; ++seed)
     trials.push_back(trial_of(seed <= kSeedsAround ? list : unnamed, seed));
   return trials;
@@ -80,6 +83,7 @@ std::vector<Trial> trials_around(ChoiceList list) {
 }  // namespace
 
 void name_kills_by_site(Trials& trials, Smallest& smallest) {
+  if (!has_timed_kills(smallest)) return;
   RunSettings listing;
   listing.lists_sites = true;
   listing.events_max = smallest.result.events;
@@ -93,6 +97,8 @@ void name_kills_by_site(Trials& trials, Smallest& smallest) {
   const auto usual_ms =
       static_cast<std::uint64_t>(usual_length(SiteFaultKind::KillProcess).ns / milliseconds(1).ns);
   for (const std::vector<SiteFault>& faults : attempts) {
+    // A saved failure lasts longer with such a name, so a mere limit of time does not end these few runs.
+    if (trials.has_assured_runs() && trials.is_over()) return;
     ChoiceList list = smallest.choices;
     list.streams[kSiteFaultStream][{kOnlyNamedFaults, 0}] = {1, 0};
     for (const SiteFault& fault : faults) add_site_fault(list, fault, {usual_ms, 0});
@@ -103,12 +109,23 @@ void name_kills_by_site(Trials& trials, Smallest& smallest) {
   }
 }
 
+void strike_first_visits(Trials& trials, Smallest& smallest) {
+  const std::vector<SiteFault> named = site_faults_in(smallest.choices);
+  if (named.empty() || trials.is_over()) return;
+  const auto first = static_cast<std::int64_t>(std::ranges::min(named, {}, &SiteFault::visit).visit);
+  auto shifted = first > 1 ? with_shifted_visits(smallest.choices, 1 - first) : std::nullopt;
+  if (!shifted) return;
+  const std::vector<Trial> trial{trial_of(*std::move(shifted))};
+  if (!trials.first_failing(trial, smallest.failure, events_allowed(smallest))) return;
+  if (auto run = record_candidate(trials, trial.front(), smallest)) smallest = *std::move(run);
+}
+
 FaultyRun run_and_list_faults(Trials& trials, const Trial& trial) {
-  Story story;
+  FaultyRun run{{}, Story(), {}};
   RunSettings settings;
-  settings.story = &story;
-  FaultyRun run{trials.run(trial, settings), {}};
-  for (const Story::Fault& fault : story.faults()) run.faults.emplace(fault.name);
+  settings.story = &run.story;
+  run.result = trials.run(trial, settings);
+  for (const Story::Fault& fault : run.story.faults()) run.faults.emplace(fault.name);
   return run;
 }
 

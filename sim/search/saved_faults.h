@@ -15,8 +15,12 @@ namespace pawl::sim {
 /// same way.
 void name_kills_by_site(Trials& trials, Smallest& smallest);
 
+/// Tries the faults at the first visits of their sites, which leaves less before them.
+void strike_first_visits(Trials& trials, Smallest& smallest);
+
 struct FaultyRun {
   RunResult result;
+  Story story;
   /// The names of the kinds of fault that have struck.
   std::set<std::string> faults;
 };

@@ -29,25 +29,26 @@ ChoiceList with_listed_needs(const Smallest& smallest) {
 
 /// This comes first, because a fault that moves must still find operations before and after it.
 void halve_times(Trials& trials, const char* label, Smallest& smallest) {
-  while (!trials.is_over()) {
+  const auto try_without = [&](std::size_t count) {
     ChoiceList shorter = smallest.choices;
-    ChoiceList::Stream& plan = shorter.streams[kPlanStream];
-    const auto need = std::ranges::find_if(plan, [&](const auto& each) { return each.first.label == label; });
-    if (need == plan.end()) return;
-    plan.erase(need);
-    auto run = record_candidate(trials, trial_of(std::move(shorter)), smallest);
-    if (!run || run->result.events > smallest.result.events) return;
+    std::size_t removed = 0;
+    std::erase_if(shorter.streams[kPlanStream],
+                  [&](const auto& each) { return each.first.label == label && removed++ < count; });
+    const std::vector<Trial> trial{trial_of(std::move(shorter))};
+    if (removed == 0 || !trials.first_failing(trial, smallest.failure, events_allowed(smallest)))
+      return false;
+    auto run = record_candidate(trials, trial.front(), smallest);
+    if (!run || run->result.events > smallest.result.events) return false;
     smallest = *std::move(run);
+    return true;
+  };
+  if (try_without(SIZE_MAX)) return;
+  while (try_without(2)) {
   }
+  try_without(1);
 }
 
 }  // namespace
-
-bool has_needs(const Smallest& smallest) {
-  return std::ranges::any_of(smallest.recording, [](const auto& stream) {
-    return std::ranges::any_of(stream.second, is_need, &Choice::label);
-  });
-}
 
 bool lists_needs(const ChoiceList& choices) {
   const auto plan = choices.streams.find(kPlanStream);

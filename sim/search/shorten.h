@@ -5,8 +5,6 @@
 
 namespace pawl::sim {
 
-/// Whether the run has any that can be removed.
-bool has_needs(const Smallest& smallest);
 bool lists_needs(const ChoiceList& choices);
 
 /// Those that are left become choices of the run, so its size may grow.

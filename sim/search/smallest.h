@@ -35,6 +35,9 @@ std::uint64_t events_allowed(const Smallest& smallest);
 std::optional<Smallest> record_prefix(Trials& trials, const Trial& trial, const Smallest& smallest,
                                       std::uint64_t events_max);
 
+/// Whether ending the run at its violation would save enough to be worth another run.
+bool is_worth_cutting(const Trials& trials, const RunResult& result);
+
 /// Like record_prefix, for a run that is short enough to replace `smallest`. A run whose history the checker
 /// rejects is cut at the counterexample.
 std::optional<Smallest> record_candidate(Trials& trials, const Trial& trial, const Smallest& smallest);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/base/strikes.h"
+#include "sim/choice/fault_choices.h"
 #include "sim/world/fault_guide.h"
 #include "sim/world/fault_text.h"
 
@@ -97,6 +98,10 @@ void Nemesis::happens(const Event& event) {
 void Nemesis::strike(std::uint32_t index) {
   Actor& actor = actors_[index];
   if (actor.plan->guide != nullptr && actor.plan->guide->is_quiet()) return plan_next(index, {});
+  // Only what is certain is a default, so this choice lets the minimiser remove one fault of real programs.
+  if (actor.plan->guide != nullptr && !actor.choices->chance(kFaultStrikesLabel, 999'999))
+    return parts_.queue.plan_in(actor.choices->millis("fault.lasts", actor.plan->lasts_ms, Quiet::Least),
+                                EventKind::FaultEnds, 0, index, 0);
   if (actor.plan->kind == FaultKind::CrashLoop) {
     if (crash_loop(index)) return;
     return plan_next(index, actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));

@@ -35,7 +35,7 @@ function inView(list) {
 const isOf = (it, node) => it.node === node || it.to === node || it.type === 'call' && it.flights.some(f => f.to === node || f.node === node);
 /// A search for the value that the violation names shows its story: its requests, and the faults that struck them.
 const isFollowingValue = () => carriers.length > 0 && view.query === data.named.toLowerCase();
-const matches = it => isFollowingValue() ? valueFaults.includes(it) || tellsOfValue(it) : it.text.toLowerCase().includes(view.query) || who(it.node) === view.query;
+const matches = it => isFollowingValue() ? valueStory.has(it) : it.text.toLowerCase().includes(view.query) || who(it.node) === view.query;
 const isHit = it => (view.query === '' || matches(it)) && (!view.only || isOf(it, view.only));
 const isShown = it => it.type !== 'flight' || view.kinds[it.kind] || calls[it.call]?.core || it === view.selected || view.linked.has(it);
 const isDim = it => view.linked.size ? !view.linked.has(it) : view.cone && !cone.things.has(it);

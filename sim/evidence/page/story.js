@@ -80,18 +80,23 @@ const byTime = (a, b) => a.at - b.at;
 const rank = { fault: 0, call: 1, moment: 3, write: 4, flight: 5, bad: 9 };
 const all = [...flights, ...writes, ...moments, ...calls, ...faults, ...(badThing ? [badThing] : [])].sort((a, b) => a.at - b.at || rank[a.type] - rank[b.type]);
 
-// The value that the violation names, such as the ID of an order, but not as a part of a longer word or number.
-const namedPattern = data.named && new RegExp('(?<![A-Za-z0-9' + (/^\d/.test(data.named) ? '.$' : '') + '])' + data.named + (data.named.endsWith('-') ? '' : '(?![A-Za-z0-9])'));
-// Lists of all values, and the queries of properties, are no part of its story.
-const tellsOfValue = it => it.text.length < 400 && who(it.node) !== 'properties' && who(it.to ?? 0) !== 'properties' && namedPattern.test(it.text.slice(it.text.indexOf(' ', 2)));
-const carriers = namedPattern ? flights.filter(tellsOfValue).sort(byTime) : [];
+// The messages with the value that the violation names, such as the ID of an order.
+const carriers = data.carriers.map(row => flights[row]).sort(byTime);
 /// The faults that the verdict names, or else the first ones that struck a host during its first requests with the value.
 const valueFaults = (() => {
   if (!carriers.length) return [];
   const named = faults.filter(it => !it.isHold && bad.detail.includes('At ' + (Math.floor(it.at / 1000) / 1000).toFixed(3) + ' s, ' + who(it.node) + ' '));
   const isNear = fault => carriers.slice(0, 20).some(it => (!fault.node || fault.node === it.node || fault.node === it.to) && fault.at <= it.end + 1e5 && it.at <= fault.end);
-  return named.length ? named : faults.filter(it => !it.isHold && isNear(it) && (!it.text.includes('`') || namedPattern.test(it.text))).sort(byTime).slice(0, 2);
+  return named.length ? named : faults.filter(it => !it.isHold && isNear(it) && (!it.text.includes('`') || it.text.includes(data.named))).sort(byTime).slice(0, 2);
 })();
+
+/// What is shown of the value: its messages, their faults, and what their hosts have logged within 100 ms of either.
+const valueStory = new Set([...carriers, ...valueFaults]);
+{
+  const NEAR = 1e5, anchors = [...carriers.slice(0, 200), ...valueFaults];
+  const isNear = line => anchors.some(it => (it.node === line.node || it.to === line.node) && Math.abs(line.at - it.at) <= NEAR);
+  for (const it of moments) if (/^(log|stderr): /.test(it.text) && isNear(it)) valueStory.add(it);
+}
 
 // What comes in crowds is not worth its words beside a lane.
 {

@@ -60,6 +60,7 @@ function fillHead() {
   $('what').textContent = headline;
   $('detail').textContent = badDetail;
   $('rule').textContent = bad && bad.rule ? 'Violated rule: ' + bad.rule : '';
+  document.body.classList.toggle('programs', !!data.exec);
   if (bad) fillFacts();
   const about = $('about'), say = (...inside) => about.append(element('span', '', ...inside)), file = name => { const it = element('a', '', name); it.href = name; return it; };
   say(data.title + (bad ? ' · step ' + count(bad.step) + ' at ' + ms(bad.at) + ' ms' : ''));
@@ -93,6 +94,14 @@ function logStrip(states, node, high) {
   return strip;
 }
 const cellWidth = high => Math.max(15, 6 * String(Math.max(1, ...standings.map(it => it.epoch))).length + 6);
+/// The commands that lead into the run after this step.
+function fillCommands(event, node) {
+  const place = ' --at ' + event + ' ' + who(node);
+  $('commands').replaceChildren(...[data.exec + place + ' -- sh', data.gdb + place].map(text => {
+    const command = element('code', '', text); command.title = text;
+    return element('div', '', copyButton('copy', text), command);
+  }));
+}
 function fillHosts() {
   const stop = stops[view.stop], box = $('hosts');
   if (!stop) return;
@@ -119,6 +128,7 @@ function fillHosts() {
   box.replaceChildren(...cards);
   const step = steps[stop.stepCount - 1], ofStep = step && step.node === stop.node && !stop.dies;
   $('moment').textContent = ms(stop.at) + ' ms · ' + (stop.dies ? who(stop.node) + ' crashes' : ofStep ? who(stop.node) + ' step ' + count(step.event) : '');
+  if (data.exec && step) fillCommands(step.event, view.selected?.node || stop.node);
   const scrub = $('scrub'); scrub.max = stops.length - 1; scrub.value = view.stop; scrub.setAttribute('aria-valuetext', $('moment').textContent);
 }
 

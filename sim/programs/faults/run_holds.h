@@ -8,14 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "sim/choice/hold_choices.h"
 #include "sim/linux/host_holds.h"
 #include "sim/programs/plan/cluster.h"
 #include "sim/programs/verdict/run_record.h"
 #include "sim/run/run.h"
 
 namespace pawl::sim::external {
-
-inline constexpr const char* kHoldFaultName = "hold";
 
 class RunHolds {
  public:

@@ -106,8 +106,7 @@ std::optional<SiteHit> FaultScheduler::find_hit(std::uint32_t host, const FaultS
     const SiteFaultKind kind = std::get<SiteFaultKind>(fault.kind);
     const Duration lasts = parts_.choices.millis(request != nullptr ? "request.lasts" : "site.lasts",
                                                  std::get<DrawnSite>(fault.trigger).lasts_ms, Quiet::Least);
-    if (request == nullptr) return SiteHit{kind, lasts};
-    if (auto hit = choose_hit({kind, site.id, site.visits}, lasts)) return hit;
+    if (auto hit = choose_hit({kind, site.id, site.visits}, std::max(lasts, milliseconds(1)))) return hit;
   }
   return std::nullopt;
 }
@@ -131,9 +130,8 @@ std::optional<SiteHit> FaultScheduler::hit_at_visit(Fault& fault, FaultSite site
 /// The fault itself is a choice, so a list names it by its site, and needs none of those that have led to it.
 std::optional<SiteHit> FaultScheduler::choose_hit(const SiteFault& fault, Duration drawn) {
   const auto drawn_ms = static_cast<std::uint64_t>(drawn.ns / milliseconds(1).ns);
-  const std::uint64_t ms =
-      parts_.choices.choose_at(intern(site_fault_label(fault)).data(), fault.visit, kSiteFaultMsMax + 1,
-                               std::clamp<std::uint64_t>(drawn_ms, 1, kSiteFaultMsMax));
+  const std::uint64_t ms = parts_.choices.choose_at(intern(site_fault_label(fault)).data(), fault.visit,
+                                                    kSiteFaultMsMax + 1, std::min(drawn_ms, kSiteFaultMsMax));
   if (ms == 0) return std::nullopt;
   return SiteHit{fault.kind, milliseconds(static_cast<std::int64_t>(ms))};
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sim/choice/trial_choices.h"
 #include "sim/programs/workloads/client_workload.h"
 
 namespace pawl::sim::external {
@@ -39,7 +40,8 @@ class EventualWorkload : public ClientWorkload {
   }
 
   void read_every_node(Connection& connection) {
-    const SimTime deadline = connection.client_time() + settings().final_call_time;
+    const bool waits = connection.client_choices().choose_at(kSkipsFinalWait, 0, 2, 0) == 0;
+    const SimTime deadline = connection.client_time() + (waits ? settings().final_call_time : Duration{});
     connection.pause(settings().settle);
     for (std::uint32_t node = 0; node < settings().node_count; ++node) {
       Replica replica = Replica::NoAnswer;

@@ -1,4 +1,5 @@
-"""The directory of a failure names its run for every command, also after the program has changed.
+"""The directory of a failure names its run for every command, also after the program has changed. Minimising leaves
+the faults and calls that it needs.
 
 Usage: failures_test.py PAWL_SIM [TEST...]
 """
@@ -12,7 +13,7 @@ import sys
 sys.dont_write_bytecode = True
 
 from containers_test import ImageTest  # noqa: E402
-from harness import NODE, main  # noqa: E402
+from harness import HERE, NODE, PYTHON, main  # noqa: E402
 
 # A kill between the two steps leaves an order open, which the next start reports.
 ORDERS = """[ -e open ] && echo BUG: half an order >&2
@@ -115,6 +116,69 @@ class Quick(Handles):
             self.assertNotRegex((self.directory / "pawl-failures/echo-1" / name).read_text(), "horse|staple")
         self.sim("replay pawl-failures/echo-1", code=64, says="add `-- COMMAND` again")
         self.sim("replay pawl-failures/echo-1 --quiet", command, 1, "status 3")
+
+
+class Minimal(ImageTest):
+    def write_third_start(self, kind):
+        """The third start of a host fails, among faults that do not matter."""
+        start = '[ $PAWL_START -lt 3 ] || echo BUG: a third start >&2; '
+        serve = json.dumps(start + "exec busybox httpd -f -p 80 -h /")
+        node = json.dumps(["sh", "-c", f"{start}exec {shlex.join(NODE)} echo"])
+        load = LOAD.replace("orders.sh", "etc/group")
+        self.scenario({
+            "server": f'server {{ hosts: "db" command: {serve} }} {load}',
+            "container": f'images: "images.tar" server {{ hosts: "db" image: "tiny" command: {serve} }} {load}',
+            "node": f'workload: "echo" nodes: 1 command: {node}',
+        }[kind], 'fail_on_log: "BUG:"',
+            "fault { kind: CRASH aim: NOW every_ms { min: 900 max: 1200 } lasts_ms { min: 10 max: 50 } }",
+            "fault { kind: PAUSE every_ms { min: 100 max: 300 } lasts_ms { min: 10 max: 50 } }",
+            "fault { kind: SLOW_DISK every_ms { min: 100 max: 300 } lasts_ms { min: 10 max: 50 } }", faults_ms=4000)
+
+    def check_faults(self, kind):
+        self.write_third_start(kind)
+        self.sim("run s.textproto --seed 1 --rerun-every 0", code=1)
+        self.assertGreater(len(json.loads((self.directory / "pawl-failures/s-1/failure.json").read_text())["faults"]), 6)
+        output = self.sim("minimize pawl-failures/s-1 --runs 20 --jobs 1", code=1,
+                          says=r"The run has 2 faults.*:\n(  At [\d.]+ s, \w+ gets crash for \d+ ms\n){2}")
+        self.sim(re.findall(r"replay: \S+ (.*)", output)[-1] + " --quiet", code=1, says="a third start")
+
+    def test_faults_of_a_server(self):
+        self.check_faults("server")
+
+    def test_faults_of_other_kinds(self):
+        self.image()
+        for kind in "container", "node":
+            with self.subTest(kind):
+                self.check_faults(kind)
+
+    def set_server(self, at_start, at_call, *blocks):
+        program = f"{shlex.join(PYTHON)} either_kind.py"
+        files = f'files: "{HERE}/either_kind.py"'
+        serve = json.dumps(f"exec {program} server {shlex.join([at_start, at_call])}")
+        self.scenario(f'server {{ hosts: "n0" command: {serve} {files} }}',
+                      f'driver {{ workload: "set" client: "exec {program} client" {files} count: 2 interval_ms: 50 }}',
+                      "holds { runs_percent: 0 }", *blocks, faults_ms=2000)
+
+    def test_a_lost_write_keeps_one_fault_and_one_write_with_any_number_of_jobs(self):
+        self.set_server("syncs = False", "", "fault { kind: CRASH every_ms { min: 300 max: 600 } }")
+        self.sim("run s.textproto --seed 1 --rerun-every 0", code=1, says="is lost")
+        stories = [self.sim(f"minimize pawl-failures/s-1 --runs 30 --jobs {jobs}", code=1).partition("The run has")[2]
+                   for jobs in (1, 2)]
+        self.assertRegex(stories[0], r"^ 1 fault and \d+ calls:\n.* calls add .*\n.* n0 gets crash.*\n.* calls read")
+        self.assertEqual(*stories)
+        # The result has waited for the final reads, although the trials have not.
+        history = (self.directory / "pawl-failures/s-1-minimal/history.edn").read_text()
+        self.assertGreater(history.count(":f :read"), 4)
+        self.sim("cause pawl-failures/s-1 --runs 14 --jobs 1", code=1, says="taking the minimised run")
+        self.assertTrue((self.directory / "pawl-failures/s-1-minimal/cause.json").exists())
+
+    def test_a_replica_that_is_only_slow_is_no_smaller_failure(self):
+        # Without a fault the reads are stale until 12 s, and after one for ever.
+        self.set_server("", "if again or time.monotonic() - began < 12: answer = 'stale' if f == 'read' else 'serve'",
+                        "fault { kind: KILL_PROCESS every_ms { min: 600 max: 900 } }")
+        self.sim("minimize s.textproto --runs 16 --jobs 1 --no-evidence --save saved.textproto", code=1,
+                 says="The run has 1 fault")
+        self.assertNotIn("note:", self.sim("replay saved.textproto --quiet --no-evidence", code=1, says="is lost"))
 
 
 class Slow(Handles):

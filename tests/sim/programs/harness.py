@@ -46,6 +46,7 @@ class SimTest(unittest.TestCase):
         output = re.sub(r".*warning: this system refuses to turn off address.*\n", "", result.stdout)
         # The lines of progress depend on the speed of the machine.
         output = re.sub(r"(?m)^  \d+ of \d+ (runs after \d+ )?s: .*\n", "", output)
+        output = re.sub(r"(?m)^  \d+ % of the budget used.*\n", "", output)
         self.assertEqual(code, result.returncode, output[-3000:])
         self.assertRegex(output, says or ".")
         self.assertEqual([], list(self.scratch.iterdir()))

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "sim/search/cause_text.h"
 #include "tests/sim/search/toy.h"
 
@@ -77,6 +79,23 @@ TEST(Cause, WithoutTimeTheJumpIsWide) {
   const auto cause = find_cause(settings);
   ASSERT_TRUE(cause.has_value());
   EXPECT_TRUE(cause->was_cut_short);
+}
+
+TEST(Cause, NoiseInFewSamplesIsNoJump) {
+  // Whatever happens before, the last event makes two runs in three fail.
+  const RunnerSource source = toy(100, [] {
+    return [](const ToyEvent& event) {
+      return std::string(event.number == 100 && event.link.chance("loss", 670'000) ? "gone" : "");
+    };
+  });
+  CauseSettings settings = settings_for(source);
+  settings.branch_count = 6;
+  const auto cause = find_cause(settings);
+  ASSERT_TRUE(cause.has_value());
+  const auto [least, most] = std::ranges::minmax(cause->points, {}, &CausePoint::share);
+  ASSERT_GE(most.share() - least.share(), 0.3);
+  EXPECT_FALSE(cause->has_jump) << chart(*cause);
+  EXPECT_NE(json_text(*cause).find("\"jump\": null"), std::string::npos);
 }
 
 TEST(Cause, AGoodRunHasNone) {

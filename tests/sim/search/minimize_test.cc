@@ -231,6 +231,15 @@ TEST(CutHistory, AStaleElementIsNotLost) {
   EXPECT_TRUE(is_rejected("set-full", start + "[0 :ok :read [2]]", false));
 }
 
+TEST(CutHistory, ADuplicateNamesItsElement) {
+  Findings findings;
+  const std::string edn =
+      "{:process 0 :type :invoke :f :add :value 106}\n{:process 0 :type :ok :f :add :value 106}\n"
+      "{:process 0 :type :invoke :f :read :value nil}\n{:process 0 :type :ok :f :read :value [106 106]}\n";
+  check_history({edn, "set-full", {}, [] { return std::vector<Story::Call>(); }, {}, true}, findings);
+  EXPECT_EQ(findings.violation().value().values, (std::vector<std::string>{"106-", "106"}));
+}
+
 TEST(CutHistory, AReplyWithOtherStepsIsAViolation) {
   EXPECT_TRUE(is_rejected("rw-register", "[0 :invoke :txn [[:w 1 1]]] [0 :ok :txn []]", false));
 }
