@@ -11,6 +11,7 @@
 #include "sim/base/strings.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/files.h"
+#include "sim/cli/moment.h"
 #include "sim/cli/options.h"
 #include "sim/cli/run_limit.h"
 #include "sim/cli/saved_failure.h"
@@ -30,6 +31,7 @@ struct AskedToReplay {
   std::string sparse_out;
   std::string history_out;
   std::optional<std::uint64_t> last_step;
+  std::string moment;
   std::string core_host;
   bool is_quiet = false;
   bool wants_report = false;
@@ -87,9 +89,18 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
   return kViolation;
 }
 
-/// Ends the run after --stop-at-step, without a verdict.
-ExitCode stop_early(const AskedToReplay& asked, const ScenarioFile& scenario, RunSettings settings) {
-  settings.stop_before_event = asked.last_step.value_or(0) + 1;
+/// Ends the run at the moment that the options name, without a verdict.
+ExitCode stop_early(AskedToReplay& asked, const ScenarioFile& scenario, RunSettings settings) {
+  const Runner runner = with_run_limit(isolate(scenario.runs, 1, asked.isolation), std::nullopt)();
+  if (!asked.last_step) {
+    const auto step = find_moment(asked.moment, runner, settings);
+    if (!step) {
+      complain(step.error());
+      return kUsage;
+    }
+    asked.last_step = *step;
+  }
+  stop_after_step(settings, *asked.last_step);
   if (!asked.core_host.empty()) {
     if (!scenario.has_core_files) {
       complain("--core is for external programs; use --in-process and a debugger for this scenario");
@@ -108,8 +119,7 @@ ExitCode stop_early(const AskedToReplay& asked, const ScenarioFile& scenario, Ru
     }
     remove_core_files(settings.core_directory);
   }
-  const RunResult result =
-      with_run_limit(isolate(scenario.runs, 1, asked.isolation), std::nullopt)()(settings);
+  const RunResult result = runner(settings);
   if (result.was_interrupted) return kUnknown;
   fmt::print("{} after step {} ({} ms)\n", result.events == asked.last_step ? "stopped" : "the run ended",
              result.events, result.simulated.ns / milliseconds(1).ns);
@@ -148,13 +158,16 @@ ExitCode replay(const Subject& subject, AskedToReplay& asked) {
     list = std::move(*read);
     settings.choices = &list;
   }
-  if (asked.last_step && (settings.record != nullptr || settings.keep_history || asked.wants_report)) {
-    complain("--stop-at-step cannot be combined with --save-choices, --save-sparse, --history or --report");
+  const bool stops_early = asked.last_step || !asked.moment.empty() || !asked.core_host.empty();
+  if (stops_early && (settings.record != nullptr || settings.keep_history || asked.wants_report)) {
+    complain(
+        "--at, --core and --stop-at-step cannot be combined with --save-choices, --save-sparse, --history or "
+        "--report");
     return kUsage;
   }
   if (settings.choices == nullptr) follow_saved_failure(stdout, *scenario, asked.isolation, asked.invocation);
   asked.invocation.origin = scenario->origin;
-  if (asked.last_step) return stop_early(asked, *scenario, settings);
+  if (stops_early) return stop_early(asked, *scenario, settings);
   const RunnerSource source = isolate(scenario->runs, 2, asked.isolation);
   const RunnerSource limited = with_run_limit(source, std::nullopt);
   // A run that has the hash of its evidence has been repeated already.
@@ -205,13 +218,15 @@ Verb replay_verb(const Subject& subject, const std::string& program) {
        .about = "write the client history to this file as EDN",
        .place = &asked->history_out,
        .is_output = true},
+      moment_option(asked->moment, "end the run at this moment, without a verdict"),
       {.name = "--stop-at-step",
-       .about = "end the run after this step, without a verdict",
-       .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->last_step, 1, kEventsMax}},
+       .about = "as --at with a step, but the run may also end before it",
+       .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->last_step, 1, kEventsMax},
+       .excludes = "--at"},
       {.name = "--core",
-       .about = "with --stop-at-step, write a core file of each process of this host, for gdb",
-       .place = &asked->core_host,
-       .needs = "--stop-at-step"},
+       .about =
+           "write a core file of each process of this host, at the moment of --at or else at the violation",
+       .place = &asked->core_host},
       {.name = "--quiet", .about = "print only the statistics and the verdict", .place = &asked->is_quiet},
   };
   options.insert(options.end(), files.begin(), files.end());

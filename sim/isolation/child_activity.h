@@ -10,5 +10,7 @@ namespace pawl::sim {
 void note_child_activity(std::string_view text);
 /// While this is set, the running process is known never to stop, and a timeout is a violation.
 void note_endless_child(bool is_endless);
+/// While this is set, the user decides how long the step takes, and it cannot time out.
+void note_waiting_for_user(bool is_waiting);
 
 }  // namespace pawl::sim

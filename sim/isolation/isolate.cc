@@ -293,6 +293,13 @@ void note_endless_child(bool is_endless) {
   if (isolation::Heartbeat* heartbeat = isolation::own_heartbeat()) heartbeat->is_child_endless = is_endless;
 }
 
+void note_waiting_for_user(bool is_waiting) {
+  isolation::Heartbeat* const heartbeat = isolation::own_heartbeat();
+  if (heartbeat == nullptr) return;
+  heartbeat->is_waiting_for_user = is_waiting;
+  ++heartbeat->steps;
+}
+
 std::chrono::nanoseconds cpu_time_with_workers() {
   const std::int64_t own = static_cast<std::int64_t>(std::clock()) * (1'000'000'000 / CLOCKS_PER_SEC);
   return std::chrono::nanoseconds(own + g_worker_cpu_ns) + isolation::children_cpu_time();

@@ -1,5 +1,5 @@
 #pragma once
-// Bytes that one process appends and another reads later, even if the writer was killed. Internal.
+// Bytes that one process appends and another reads later, even if the writer was killed.
 
 #include <cstddef>
 #include <string>

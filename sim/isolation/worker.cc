@@ -197,7 +197,7 @@ Worker::Outcome Worker::run(std::string_view request, const Limits& limits) {
   }
   heartbeat_->steps = 0;
   heartbeat_->running_child = 0;
-  heartbeat_->has_children = heartbeat_->is_child_endless = false;
+  heartbeat_->has_children = heartbeat_->is_child_endless = heartbeat_->is_waiting_for_user = false;
   heartbeat_->child_activity = {};
   heartbeat_->remedy = {};
   heartbeat_->children_cpu_ns = 0;
@@ -242,7 +242,7 @@ bool Worker::wait_for_job(const Limits& limits, Outcome& outcome) const {
     const bool has_ended = poll(&readable, 1, static_cast<int>(kPollInterval.count())) > 0;
     outcome.was_stopped = !has_ended && limits.should_stop && limits.should_stop();
     if (outcome.was_stopped) return false;
-    if (has_ended || step == 0 || step != heartbeat_->steps) {
+    if (has_ended || step == 0 || step != heartbeat_->steps || heartbeat_->is_waiting_for_user) {
       if (!is_long) outcome.slowest_step = std::max(outcome.slowest_step, used);
       if (has_ended) return true;
       step = heartbeat_->steps;

@@ -24,6 +24,7 @@ struct Heartbeat {
   std::atomic<std::uint64_t> steps = 0;
   /// The current step checks a whole run, and gets extra time.
   std::atomic<bool> is_long_step = false;
+  std::atomic<bool> is_waiting_for_user = false;
   /// The process to which the worker last handed the CPU; 0: none.
   std::atomic<pid_t> running_child = 0;
   /// The system runs other processes, and the one that runs now is known never to stop.

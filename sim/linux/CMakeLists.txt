@@ -32,6 +32,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
               instructions loader random_sites relocation source_lines)
   add_sources(linux holds address_space breakpoints drawn_holds function_coverage hold_plan listed_holds
               thread_holds)
+  add_sources(linux debugger followed_program gdb_connection gdb_queries gdb_session process_views run_control watchpoints)
   pawl_library(pawl_supervisor ${linux} LIBS pawl_base pawl_sim_text pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone
                PkgConfig::libdw)
 else()

@@ -53,8 +53,10 @@ Kernel::Kernel(const ProcessSetup& setup, ProcessDisk& disk)
       local_sockets({ipc, disk, tracer, threads, waits, descriptors, paths, names}),
       sockets({tracer, threads, clock, waits, descriptors, streams, datagrams, host,
                host != nullptr ? &local_sockets : nullptr}),
-      processes({tracer, threads, clock, family, futexes, timers, loader, streams, setup.host != nullptr,
-                 setup.program.keeps_background}) {
+      processes({tracer, threads, clock, family, futexes, timers, loader, streams,
+                 setup.host != nullptr || setup.program.is_of_user, setup.program.keeps_background}) {
+  threads.signals_other_commands =
+      setup.container() != nullptr || (host != nullptr && setup.program.is_of_user);
   if (setup.container() == nullptr) return;
   Group& first = threads.groups().front();
   first.container = setup.container();

@@ -48,6 +48,9 @@ struct Program {
   bool is_init = false;
   /// Its other processes outlive the first one. ProcessOutput::end then comes again when the last one ends.
   bool keeps_background = false;
+  /// The user has started it from outside. On any host it has an input, may fork, and may signal other
+  /// commands.
+  bool is_of_user = false;
 };
 
 /// Where the running thread may let others run first.
@@ -99,6 +102,7 @@ class PathObserver {
   virtual void on_path(int thread, const std::string& path, bool is_opened) = 0;
 };
 
+class Debugger;
 class HostNetwork;
 class SiteObserver;
 
@@ -146,6 +150,8 @@ struct ProcessSetup {
   HostHolds* holds = nullptr;
   /// May be null. Must outlive the process.
   PathObserver* paths = nullptr;
+  /// May be null. Must outlive the process.
+  Debugger* debugger = nullptr;
 
   const ContainerView* container() const { return host != nullptr ? host->container : nullptr; }
 };
@@ -169,6 +175,14 @@ struct FatalSignal {
   bool follows_disk_error = false;
 };
 
+/// Whether a program waits for its standard input.
+enum class InputWait : std::uint8_t {
+  None,
+  /// It also waits for time to pass, or for another descriptor.
+  AmongOthers,
+  Only,
+};
+
 struct ProcessOutput {
   /// One write to one of ProcessSetup::report_paths.
   struct Report {
@@ -181,6 +195,8 @@ struct ProcessOutput {
   std::string standard_output;
   std::string standard_error;
   std::int64_t wake_at = kNoDeadline;
+  /// It is set only with Program::is_of_user.
+  InputWait input_wait = InputWait::None;
   /// How the program ended, such as "exited with status 1"; empty while it lives.
   std::string end;
   /// It wrote so much that the step was abandoned.
@@ -206,6 +222,8 @@ class Process {
   virtual ~Process() = default;
 
   virtual void write_input(std::string_view bytes) = 0;
+  /// After what has been written, the program reads the end of its input.
+  virtual void end_input() = 0;
   /// Runs the program until all its threads wait, or for a millisecond of its own time. Throws
   /// CannotSimulate.
   virtual ProcessOutput step(std::int64_t monotonic, std::int64_t wall) = 0;

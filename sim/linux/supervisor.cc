@@ -14,6 +14,7 @@
 
 #include "core/base/check.h"
 #include "sim/linux/call_table.h"
+#include "sim/linux/debugger/gdb_session.h"
 #include "sim/linux/files/disk_calls.h"
 #include "sim/linux/holds/thread_holds.h"
 #include "sim/linux/kernel.h"
@@ -78,15 +79,24 @@ class Supervisor final : public Process {
         kernel_(setup, disk),
         crashes_(setup, threads_, clock_, kernel_.files),
         sites_(setup.sites),
+        debugger_(static_cast<GdbSession*>(setup.debugger)),
         stop_signal_(setup.program.stop_signal),
-        keeps_background_(setup.program.keeps_background) {
+        keeps_background_(setup.program.keeps_background),
+        is_of_user_(setup.program.is_of_user) {
     if (sites_ != nullptr && sites_->watches_disk())
       disk_calls_.emplace(setup, threads_, kernel_.descriptors, kernel_.paths);
     if (setup.holds != nullptr)
       holds_.emplace(static_cast<HoldPlan&>(*setup.holds), kernel_, setup.directory);
+    if (debugger_ == nullptr) return;
+    debugger_->program().add_command(threads_);
+    spins_.should_return = [this](bool is_endless) { return debugger_->wants_running_thread(is_endless); };
+  }
+  ~Supervisor() override {
+    if (debugger_ != nullptr) debugger_->program().remove_command(threads_);
   }
 
   void write_input(std::string_view bytes) override { kernel_.streams.write_input(bytes); }
+  void end_input() override { kernel_.streams.end_input(); }
   ProcessOutput step(std::int64_t monotonic, std::int64_t wall) override;
   bool has_read_input() const override { return kernel_.streams.has_read_input(); }
   void finish_syncs(std::uint64_t number) override { kernel_.files.finish_syncs(number); }
@@ -110,6 +120,7 @@ class Supervisor final : public Process {
   void update_waits();
   static void time_out(Thread& thread);
   std::int64_t next_deadline();
+  InputWait input_wait();
   void run(Thread& thread);
   void announce(const Thread& thread);
   void note_hand_over(Thread& worker);
@@ -117,6 +128,7 @@ class Supervisor final : public Process {
   SiteAnswer visit_site(Thread& thread);
   bool interrupts_spin();
   bool run_to_call(Thread& thread);
+  std::optional<int> resume(Thread& thread, int signal);
   std::optional<int> on_signal(Thread& thread, int signal);
   std::optional<int> on_trap(Thread& thread);
 
@@ -134,9 +146,12 @@ class Supervisor final : public Process {
   CrashWatch crashes_;
   /// Null unless the simulator watches the sites.
   SiteObserver* sites_;
+  /// Null unless gdb is to look at this host.
+  GdbSession* debugger_;
   /// As in Program.
   int stop_signal_;
   bool keeps_background_;
+  bool is_of_user_;
   std::optional<DiskCalls> disk_calls_;
   /// The IDs of the threads that have ended a step at a site, and have not made that call yet.
   std::set<int> held_at_sites_;
@@ -176,6 +191,7 @@ ProcessOutput Supervisor::step(std::int64_t monotonic, std::int64_t wall) {
                                  : !kernel_.processes.end().empty());
   ProcessOutput output = kernel_.streams.take_output();
   output.wake_at = wake_at;
+  if (is_of_user_) output.input_wait = input_wait();
   output.exit_code = kernel_.processes.exit_code();
   output.gaps = threads_.take_gaps();
   calls_.move_to(output);
@@ -257,6 +273,21 @@ std::int64_t Supervisor::next_deadline() {
   for (const Thread& thread : threads_.alert())
     if (thread.wait != Wait::None && !is_halted(thread)) next = std::min(next, thread.deadline);
   return next;
+}
+
+InputWait Supervisor::input_wait() {
+  constexpr std::array kWaitsForChildren{SYS_wait4, SYS_waitid, SYS_rt_sigsuspend};
+  bool awaits_input = false;
+  bool awaits_more = next_deadline() != kNoDeadline;
+  for (Thread& thread : threads_) {
+    const bool reads = thread.wait == Wait::Io && thread.waiter == &kernel_.streams;
+    awaits_input = awaits_input || reads || kernel_.polling.awaits_input(thread);
+    awaits_more = awaits_more ||
+                  !(reads || thread.wait == Wait::Futex ||
+                    (thread.wait == Wait::Io && std::ranges::count(kWaitsForChildren, thread.call()) > 0));
+  }
+  if (!awaits_input || kernel_.streams.has_input()) return InputWait::None;
+  return awaits_more ? InputWait::AmongOthers : InputWait::Only;
 }
 
 /// Until the thread waits, yields or ends.
@@ -356,8 +387,8 @@ bool Supervisor::run_to_call(Thread& thread) {
   }
   for (int signal = 0;;) {
     Signals::deliver(thread);
-    const std::optional<int> stop = thread.before_fork ? kernel_.tracer.finish_call(thread)
-                                                       : spins_.resume(thread, std::exchange(signal, 0));
+    const std::optional<int> stop =
+        thread.before_fork ? kernel_.tracer.finish_call(thread) : resume(thread, std::exchange(signal, 0));
     clock_.charge(thread);
     if (!stop) return false;
     const int status = *stop;
@@ -374,7 +405,8 @@ bool Supervisor::run_to_call(Thread& thread) {
         kernel_.paths.show_interpreters(thread);
         kernel_.paths.hide_script_path(thread);
         if (disk_calls_) disk_calls_->on_exec(*thread.group);
-        if (holds_ || loops_.is_on()) kernel_.trap_signal.guard(thread);
+        if (holds_ || loops_.is_on() || debugger_ != nullptr) kernel_.trap_signal.guard(thread);
+        if (debugger_ != nullptr) debugger_->program().on_exec(*thread.group);
         if (holds_) holds_->on_exec(thread);
         break;
       case PTRACE_EVENT_CLONE:
@@ -383,6 +415,8 @@ bool Supervisor::run_to_call(Thread& thread) {
         kernel_.mapped_writes.on_clone(thread);
         kernel_.processes.on_clone(thread);
         if (holds_) holds_->on_clone(thread);
+        if (debugger_ != nullptr)
+          debugger_->program().on_fork(*thread.group, *threads_.find(thread.new_child_id.value())->group);
         return false;
       default:
         const std::optional<int> delivered = on_signal(thread, WSTOPSIG(status));
@@ -391,6 +425,11 @@ bool Supervisor::run_to_call(Thread& thread) {
         crashes_.on_signal(thread, signal);
     }
   }
+}
+
+std::optional<int> Supervisor::resume(Thread& thread, int signal) {
+  return debugger_ != nullptr ? debugger_->resume(kernel_, spins_, thread, signal)
+                              : spins_.resume(thread, signal);
 }
 
 /// Returns the signal to deliver, or 0. Nothing if the thread gives up its turn.

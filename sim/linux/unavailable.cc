@@ -1,5 +1,6 @@
 // Stands in for the supervisor on other architectures.
 
+#include "sim/linux/debugger.h"
 #include "sim/linux/process.h"
 
 namespace pawl::sim::external {
@@ -13,6 +14,10 @@ std::unique_ptr<HostHolds> make_host_holds(HoldSettings) {
 }
 
 std::unique_ptr<Coverage> make_coverage() { return nullptr; }
+
+std::unique_ptr<Debugger> make_debugger(DebuggerHost&, std::string) {
+  throw CannotSimulate("external nodes can be simulated only on Linux x86-64");
+}
 
 bool can_fix_addresses() { return true; }
 

@@ -59,9 +59,10 @@ add_sources(rest faults fault_mix fault_scheduler run_holds site_table site_trig
 add_sources(rest run member_stops phases test_composer)
 add_sources(rest roles client_role command_role host_faults node_role operated_role properties_role request_sites role server_role
             service_hooks test_commands tool_role traffic workload_run)
+add_sources(rest inspection command_inspector gdb_inspector inspector)
 add_sources(rest system masking program_plan run_results system)
 add_sources(rest cli cluster_reader command command_line compose_scenario compose_servers consistency_models flags
-            host_directories init_verb node_directories program_inputs property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
+            host_directories init_verb inspection_verbs node_directories program_inputs property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 pawl_library(pawl_sim_programs ${rest}
   LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
        pawl_sim_scenario OpenSSL::Crypto)

@@ -39,6 +39,9 @@ class World {
   template <class Draw>
   World(const Draw& draw, const RunSettings& settings, const StackPool& stacks);
   RunResult run();
+  /// After run(), lets the hosts and the clients go on while `goes_on` says so and anything is left to
+  /// happen. No stage ends and no fault begins. The host `first` takes a step before all else.
+  void linger(HostId first, const std::function<bool()>& goes_on);
 
  private:
   enum class Stage : std::uint8_t { Warmup, Faults, Recovering, Draining, Converging, Reading, Over };
@@ -55,6 +58,7 @@ class World {
   }
   void go_on();
   void happens(const Event& event);
+  void pass_news();
   bool is_stage_done() const;
   void note_stage_done();
   void begin_next_stage();
@@ -255,14 +259,38 @@ void World<S>::go_on() {
       note_stage_done();
       begin_next_stage();
     }
-    if constexpr (requires { S::takes_news_for_hosts(plan_); })
-      while (S::takes_news_for_hosts(plan_))
-        for (std::uint64_t n = 1; n <= plan_.hosts; ++n)
-          if (hosts_.is_up(HostId{n})) hosts_.feed(HostId{n}, Woken{});
+    pass_news();
     note(event);
     if (trace_.events() == early_check && !settings_.stop_before_event) run_checker();
     if (trace_.events() >= settings_.events_max && stage_ != Stage::Over)
       unknown_ = fmt::format("the run did not end within {} events", settings_.events_max);
+  }
+}
+
+template <System S>
+void World<S>::pass_news() {
+  if constexpr (requires { S::takes_news_for_hosts(plan_); })
+    while (S::takes_news_for_hosts(plan_))
+      for (std::uint64_t n = 1; n <= plan_.hosts; ++n)
+        if (hosts_.is_up(HostId{n})) hosts_.feed(HostId{n}, Woken{});
+}
+
+template <System S>
+void World<S>::linger(HostId first, const std::function<bool()>& goes_on) {
+  Event event{.at = queue_.now(),
+              .tag = hosts_.life(first),
+              .kind = EventKind::Turn,
+              .node = static_cast<std::uint8_t>(first.value)};
+  network_.become_perfect();
+  announce(RunProgress::Stage::Event, event);
+  if (hosts_.is_up(first)) hosts_.feed(first, Woken{});
+  while (goes_on()) {
+    findings_.begin_step(trace_.events(), event);
+    if (event.kind != EventKind::FaultBegins && event.kind != EventKind::Phase) happens(event);
+    pass_news();
+    if (queue_.empty()) return;
+    event = queue_.pop();
+    announce(RunProgress::Stage::Event, event);
   }
 }
 

@@ -57,11 +57,11 @@ SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world",
 
 # The folders of sim/programs, from the bottom up. Each may include those before it.
 PROGRAMS_STACK = ("base", "requests", "verdict", "host", "containers", "workloads", "clients", "maelstrom",
-                  "properties", "plan", "service", "faults", "run", "roles", "system", "cli")
+                  "properties", "plan", "service", "faults", "run", "roles", "inspection", "system", "cli")
 # The folders of sim/linux below its kernel, from the bottom up.
 LINUX_STACK = ("base", "disk", "net")
 # The headers of that kernel that sim/programs may include.
-LINUX_INTERFACE = ("process.h", "container.h", "host_holds.h", "host_ipc.h", "site_call.h")
+LINUX_INTERFACE = ("process.h", "container.h", "debugger.h", "host_holds.h", "host_ipc.h", "site_call.h")
 # A folder of sim/linux or sim/programs with more modules has more than one job.
 FOLDER_MODULES_MAX = 30
 

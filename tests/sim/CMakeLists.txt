@@ -94,6 +94,8 @@ set_tests_properties(sim_compose_test sim_services_test sim_mounts_test PROPERTI
 external_test(sim_containers_campaign containers_test.py campaign Sources)
 external_test(sim_failures_test failures_test.py sim Quick Minimal.test_faults_of_a_server)
 external_test(sim_failures_campaign failures_test.py campaign Slow Minimal)
+external_test(sim_inspection_test inspection_test.py sim Quick)
+external_test(sim_inspection_campaign inspection_test.py campaign Slow)
 external_test(sim_host_test host_test.py sim)
 external_test(sim_sites_test sites_test.py sim Quick)
 external_test(sim_sites_campaign sites_test.py campaign Slow)

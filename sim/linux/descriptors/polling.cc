@@ -1,11 +1,13 @@
 #include "sim/linux/descriptors/polling.h"
 
+#include <fmt/format.h>
 #include <sys/epoll.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <fstream>
 
 namespace pawl::sim::external {
 namespace {
@@ -122,6 +124,19 @@ bool Polling::is_only_input(Thread& thread, const std::vector<pollfd>& files) {
   return std::ranges::all_of(files, [&](const pollfd& file) {
     return descriptors_.find(thread, file.fd).kind == OpenFile::Kind::Input;
   });
+}
+
+bool Polling::awaits_input(Thread& thread) {
+  if (thread.wait != Wait::Io || thread.waiter != this) return false;
+  std::vector<pollfd> files;
+  if (thread.call() == SYS_epoll_wait || thread.call() == SYS_epoll_pwait) {
+    std::ifstream entries(fmt::format("/proc/{}/fdinfo/{}", thread.tid, thread.int_argument(0)));
+    for (std::string word; entries >> word;)
+      if (word == "tfd:") entries >> files.emplace_back().fd;
+  } else if (is_select(thread) || thread.call() == SYS_poll || thread.call() == SYS_ppoll) {
+    files = polled_files(thread);
+  }
+  return std::ranges::any_of(files, [&](const pollfd& file) { return is_only_input(thread, {file}); });
 }
 
 void Polling::time_out(Thread& thread) {

@@ -27,6 +27,9 @@ class Polling final : IoWaiter {
   void wait(Thread& thread);
   void yield(Thread& thread) { waits_.yield(thread, *this); }
 
+  /// Whether the thread waits in one of these calls, and for standard input among others.
+  bool awaits_input(Thread& thread);
+
  private:
   void try_call(Thread& thread) override;
   std::optional<std::vector<pollfd>> awaited(Thread& thread) override;

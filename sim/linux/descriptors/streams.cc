@@ -39,6 +39,10 @@ OpenFile::Kind Streams::kind_of(std::string_view name) const {
 }
 
 bool Streams::send_input() {
+  if (unsent_input_.empty() && std::exchange(is_input_ending_, false)) {
+    input_.write_end = FileDescriptor();
+    return true;
+  }
   if (unsent_input_.empty()) return false;
   const ssize_t count = ::write(input_.write_end.get(), unsent_input_.data(), unsent_input_.size());
   if (count > 0) unsent_input_.erase(0, static_cast<std::size_t>(count));
@@ -47,7 +51,7 @@ bool Streams::send_input() {
 
 bool Streams::has_input() const {
   int count = 0;
-  return ioctl(input_.read_end.get(), FIONREAD, &count) == 0 && count > 0;
+  return !input_.write_end.is_open() || (ioctl(input_.read_end.get(), FIONREAD, &count) == 0 && count > 0);
 }
 
 bool Streams::must_wait(const Thread& thread) {

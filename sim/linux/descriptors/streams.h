@@ -24,8 +24,10 @@ class Streams final : public IoWaiter {
   OpenFile::Kind kind_of(std::string_view name) const;
 
   void write_input(std::string_view bytes) { unsent_input_ += bytes; }
-  /// Passes on as much input as the pipe takes. False if that is nothing.
+  void end_input() { is_input_ending_ = true; }
+  /// Passes on as much input as the pipe takes, and then its end. False if that is nothing.
   bool send_input();
+  /// The end of the input counts.
   bool has_input() const;
   /// The thread is at a read of the input. False if the kernel can make that without waiting.
   bool must_wait(const Thread& thread);
@@ -61,6 +63,7 @@ class Streams final : public IoWaiter {
   ProcessOutput captured_;
   std::uint64_t write_count_ = 0;
   std::uint64_t write_count_taken_ = 0;
+  bool is_input_ending_ = false;
   bool has_read_input_ = false;
   bool has_written_output_ = false;
 };

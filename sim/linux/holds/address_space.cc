@@ -19,8 +19,7 @@ constexpr std::uint64_t kGapMax = 2048;
 constexpr std::size_t kComparedBytes = 8;
 
 std::shared_ptr<FileDescriptor> open_memory(pid_t process) {
-  auto memory = std::make_shared<FileDescriptor>(
-      open(fmt::format("/proc/{}/mem", process).c_str(), O_RDWR | O_CLOEXEC));
+  auto memory = std::make_shared<FileDescriptor>(open_memory_of(process));
   require_success(memory->is_open(), "opening a program's memory, without which a run needs --holds 0");
   return memory;
 }

@@ -1,13 +1,11 @@
 #include "sim/linux/holds/thread_holds.h"
 
-#include <fmt/format.h>
 #include <sched.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 
 #include "sim/linux/holds/function_coverage.h"
 
@@ -20,15 +18,6 @@ constexpr std::size_t kScannedStackSize = 64U << 10U;
 /// An access through rbp within so many bytes of the stack pointer is to a local variable.
 constexpr std::uint64_t kRedZoneSize = 128;
 constexpr std::uint64_t kFrameSizeMax = 4096;
-constexpr std::uint64_t kResumeFlag = 0x10000;
-
-/// By its file, because a script gives the process its own name.
-bool runs_shell(const Thread& thread) {
-  std::error_code error;
-  const std::string file =
-      std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid), error).filename();
-  return file == "sh" || file == "dash" || file == "bash" || file == "busybox";
-}
 
 /// Anonymous shared memory is mapped without a stop, but matters only once the process forks.
 bool maps_code_or_shared_memory(const Thread& thread) {
@@ -127,7 +116,7 @@ void ThreadHolds::on_exec(Thread& thread) {
   spaces_.erase(thread.group->id);
   stacks_.forget(*thread.group);
   shells_.erase(thread.group->id);
-  if (runs_shell(thread)) return void(shells_.insert(thread.group->id));
+  if (runs_shell(thread.tid)) return void(shells_.insert(thread.group->id));
   if (plan_.coverage() != nullptr) watch(thread, Breakpoints::kCoverage);
   if (needs_watching(thread)) watch(thread, kHoldReasons);
   if (AddressSpace* const space = space_of(thread)) refresh(thread, *space);

@@ -51,36 +51,16 @@ void add_thread_notes(std::string& notes, const Thread& thread, int signal) {
     add_note(notes, NT_FPREGSET, core_bytes(floats));
 }
 
-/// gdb finds the program and the dynamic loader through this. The kernel's vector has their old addresses.
-std::string auxiliary_vector(const Thread& thread, const std::vector<MemoryRegion>& regions,
-                             const std::string& program) {
-  std::vector<Elf64_auxv_t> entries;
-  for (const MemoryRegion& region : regions) {
-    if (region.offset != 0 || region.inode == 0) continue;
-    const auto header = thread.load<Elf64_Ehdr>(region.begin);
-    if (std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0) continue;
-    const std::string name = std::filesystem::path(region.path).filename();
-    if (region.path == program) {
-      entries.push_back({AT_ENTRY, {header.e_entry + (header.e_type == ET_DYN ? region.begin : 0)}});
-      entries.push_back({AT_PHDR, {region.begin + header.e_phoff}});
-      entries.push_back({AT_PHENT, {header.e_phentsize}});
-      entries.push_back({AT_PHNUM, {header.e_phnum}});
-    } else if (name.starts_with("ld-")) {
-      entries.push_back({AT_BASE, {region.begin}});
-    }
-  }
-  entries.push_back({AT_NULL, {0}});
-  return {reinterpret_cast<const char*>(entries.data()), entries.size() * sizeof(Elf64_auxv_t)};
-}
-
-std::string notes_of(ThreadTable& threads, const Thread& first, int signal, const std::string& vector) {
+std::string notes_of(ThreadTable& threads, const Thread& first, int signal) {
   std::string notes;
   elf_prpsinfo process{};
   process.pr_pid = first.group->id;
   first.group->program.copy(process.pr_fname, sizeof process.pr_fname - 1);
   first.group->program.copy(process.pr_psargs, sizeof process.pr_psargs - 1);
   add_note(notes, NT_PRPSINFO, core_bytes(process));
-  add_note(notes, NT_AUXV, vector);
+  const std::vector<Elf64_auxv_t> entries = auxiliary_vector_of(first);
+  add_note(notes, NT_AUXV,
+           {reinterpret_cast<const char*>(entries.data()), entries.size() * sizeof(Elf64_auxv_t)});
   add_thread_notes(notes, first, signal);
   for (const Thread& thread : threads)
     if (thread.group == first.group && &thread != &first) add_thread_notes(notes, thread, 0);
@@ -137,16 +117,35 @@ void keep_program(const std::string& link, const std::string& program, const std
 
 }  // namespace
 
+std::vector<Elf64_auxv_t> auxiliary_vector_of(const Thread& thread) {
+  const std::string program = executable_of(thread.tid);
+  std::vector<Elf64_auxv_t> entries;
+  for (const MemoryRegion& region : memory_map_of(thread.tid)) {
+    if (region.offset != 0 || region.inode == 0) continue;
+    const auto header = thread.load<Elf64_Ehdr>(region.begin);
+    if (std::memcmp(header.e_ident, ELFMAG, SELFMAG) != 0) continue;
+    const std::string name = std::filesystem::path(region.path).filename();
+    if (region.path == program) {
+      entries.push_back({AT_ENTRY, {header.e_entry + (header.e_type == ET_DYN ? region.begin : 0)}});
+      entries.push_back({AT_PHDR, {region.begin + header.e_phoff}});
+      entries.push_back({AT_PHENT, {header.e_phentsize}});
+      entries.push_back({AT_PHNUM, {header.e_phnum}});
+    } else if (name.starts_with("ld-")) {
+      entries.push_back({AT_BASE, {region.begin}});
+    }
+  }
+  entries.push_back({AT_NULL, {0}});
+  return entries;
+}
+
 void write_core_file(ThreadTable& threads, const Thread& first, const CoreFileRequest& request) {
   const std::string name = fmt::format("{}-{}-{}", request.prefix, first.group->program, first.group->id);
   const std::string link = fmt::format("/proc/{}/exe", first.tid);
-  std::error_code error;
-  const std::string program = std::filesystem::read_symlink(link, error);
   // A path in a container means nothing outside it.
-  keep_program(link, first.group->container != nullptr ? "" : program, name + ".exe", request);
+  keep_program(link, first.group->container != nullptr ? "" : executable_of(first.tid), name + ".exe",
+               request);
   std::vector<MemoryRegion> regions = memory_map_of(first.tid);
-  const std::string notes =
-      notes_of(threads, first, request.signal, auxiliary_vector(first, regions, program));
+  const std::string notes = notes_of(threads, first, request.signal);
   std::erase_if(regions, [](const MemoryRegion& region) { return !is_dumped(region); });
   regions.resize(std::min<std::size_t>(regions.size(), PN_XNUM - 2));
 

@@ -1,8 +1,10 @@
 #include "sim/linux/memory/memory_map.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/sysmacros.h>
 
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -23,6 +25,20 @@ std::vector<MemoryRegion> memory_map_of(pid_t tid) {
     std::getline(fields, region.path);
   }
   return regions;
+}
+
+std::string executable_of(pid_t tid) {
+  std::error_code error;
+  return std::filesystem::read_symlink(fmt::format("/proc/{}/exe", tid), error);
+}
+
+bool runs_shell(pid_t tid) {
+  const std::string file = std::filesystem::path(executable_of(tid)).filename();
+  return file == "sh" || file == "dash" || file == "bash" || file == "busybox";
+}
+
+FileDescriptor open_memory_of(pid_t tid) {
+  return FileDescriptor(open(fmt::format("/proc/{}/mem", tid).c_str(), O_RDWR | O_CLOEXEC));
 }
 
 }  // namespace pawl::sim::external

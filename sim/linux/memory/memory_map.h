@@ -1,11 +1,13 @@
 #pragma once
-// The mappings of a thread's address space, as /proc lists them.
+// A thread's address space as /proc shows it: its mappings, its program and its memory.
 
 #include <sys/types.h>
 
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include "sim/linux/base/file_descriptor.h"
 
 namespace pawl::sim::external {
 
@@ -22,5 +24,11 @@ struct MemoryRegion {
 };
 
 std::vector<MemoryRegion> memory_map_of(pid_t tid);
+/// The file that it has executed, by the same path as in its mappings.
+std::string executable_of(pid_t tid);
+/// It goes by that file, because a script gives the process its own name.
+bool runs_shell(pid_t tid);
+/// A write to this also changes code that is read-only. It may have failed to open.
+FileDescriptor open_memory_of(pid_t tid);
 
 }  // namespace pawl::sim::external

@@ -17,11 +17,11 @@ constexpr std::int64_t kAbortDelayMax = kSecond;
 /// Of one command. A scenario may allow a worker to crash again and again.
 constexpr int kCoreFilesMax = 3;
 
-bool is_fatal(int signal) {
+}  // namespace
+
+bool is_crash_signal(int signal) {
   return signal == SIGSEGV || signal == SIGBUS || signal == SIGILL || signal == SIGFPE || signal == SIGABRT;
 }
-
-}  // namespace
 
 CrashWatch::CrashWatch(const ProcessSetup& setup, ThreadTable& threads, const VirtualClock& clock,
                        const Files& files)
@@ -33,7 +33,7 @@ CrashWatch::CrashWatch(const ProcessSetup& setup, ThreadTable& threads, const Vi
       first_process_(threads.groups().front().id) {}
 
 void CrashWatch::on_signal(const Thread& thread, int signal) {
-  if (!is_fatal(signal)) return;
+  if (!is_crash_signal(signal)) return;
   siginfo_t info{};
   ptrace(PTRACE_GETSIGINFO, thread.tid, nullptr, &info);
   // Only the kernel's own signals have a positive code.
@@ -49,7 +49,7 @@ void CrashWatch::on_signal(const Thread& thread, int signal) {
 void CrashWatch::on_death(const Thread& thread, int status) {
   const Group& process = *thread.group;
   if (process.id == first_process_) has_left_processes_ = threads_.groups().size() > 1;
-  if (!WIFSIGNALED(status) || !is_fatal(WTERMSIG(status)) || targets_.contains(process.id)) return;
+  if (!WIFSIGNALED(status) || !is_crash_signal(WTERMSIG(status)) || targets_.contains(process.id)) return;
   const std::optional<std::int64_t> error_at = files_.last_disk_error();
   signals_.push_back({.program = process.program,
                       .name = fmt::format("SIG{}", sigabbrev_np(WTERMSIG(status))),

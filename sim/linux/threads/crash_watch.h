@@ -11,6 +11,9 @@
 
 namespace pawl::sim::external {
 
+/// Whether it is one of those of a FatalSignal.
+bool is_crash_signal(int signal);
+
 class CrashWatch {
  public:
   CrashWatch(const ProcessSetup& setup, ThreadTable& threads, const VirtualClock& clock, const Files& files);

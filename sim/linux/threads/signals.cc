@@ -149,7 +149,7 @@ void Signals::send_to_process(Thread& thread) {
   const std::int64_t job_id = id == 0 ? thread.group->job_id : -std::int64_t{id};
   bool is_found = false;
   for (ThreadTable* const command :
-       thread.group->container != nullptr ? ipc_.commands : std::vector{&threads_}) {
+       threads_.signals_other_commands ? ipc_.commands : std::vector{&threads_}) {
     const Group* const named = id > 0 ? command->process_for(thread, id) : nullptr;
     for (Group* process : command->processes()) {
       const bool is_meant = id > 0     ? process == named

@@ -203,6 +203,7 @@ std::optional<int> SpinLoops::resume_with_looks(Thread& thread, int signal, bool
         std::has_single_bit(looks) && (looks >= first_full_look_ || thread.busy_wait_count > 0 || !may_wait);
     if (const std::optional<int> other_stop = examine(thread, is_due, may_wait)) return other_stop;
     if (thread.wait == Wait::Spin) return std::nullopt;
+    if (should_return && should_return(is_endless_)) return status;
   }
 }
 

@@ -8,6 +8,7 @@
 // A counter that the loop only adds to is raised to a round number, as if the thread had spun that long.
 // Any other loop is left to counting_loops.h.
 
+#include <functional>
 #include <map>
 #include <optional>
 
@@ -29,6 +30,10 @@ class SpinLoops {
   std::optional<int> resume(Thread& thread, int signal);
   /// Ends that wait if the memory has changed, or if there is a signal for the thread.
   static void update(Thread& thread);
+
+  /// If this is set, it is asked after each look at a thread that goes on computing. resume() then returns a
+  /// stop for SIGSTOP if it says so.
+  std::function<bool(bool is_endless)> should_return{};
 
  private:
   /// `may_wait` is false for a thread that is only watched for an endless loop.

@@ -275,6 +275,8 @@ class ThreadTable {
   /// False if no group has Group::is_killed, or Group::gets_io_signals.
   bool may_have_killed = false;
   bool may_get_io_signals = false;
+  /// Its processes may signal those of the host's other commands.
+  bool signals_other_commands = false;
   /// The signals that other commands have sent since the last step, each with the ID of its process.
   std::vector<std::pair<int, siginfo_t>> arrived_signals;
 

@@ -86,7 +86,8 @@ struct Launch {
     // This covers the time until PTRACE_O_EXITKILL is set.
     require(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent, kPreparing);
     if (container) {
-      if (!setup.container()->settings.has_input) streams.input = open("/dev/null", O_RDONLY);
+      if (!setup.container()->settings.has_input && !setup.program.is_of_user)
+        streams.input = open("/dev/null", O_RDONLY);
       require(container->enter(), kMounting);
     }
     require(setpgid(0, 0) == 0 && chdir(directory.c_str()) == 0, kPreparing);

@@ -17,6 +17,7 @@
 #include "sim/linux/disk/data_directory.h"
 #include "sim/linux/disk/scratch_space.h"
 #include "sim/programs/cli/init_verb.h"
+#include "sim/programs/cli/inspection_verbs.h"
 #include "sim/programs/cli/scenario.h"
 #include "sim/programs/cli/test_verb.h"
 #include "sim/programs/system/system.h"
@@ -72,6 +73,14 @@ class CommandLine {
       if (std::ranges::count(subject_.verbs, verb.name, &Verb::name) == 0 && extend(verb))
         extended_.push_back(std::move(verb));
     }
+    for (Verb& verb : inspection_verbs(subject_, argv[0], inspection_words_, [this] { return scratch(); })) {
+      // The host comes after the scenario, which therefore cannot be left out.
+      const Option scenario = verb.options.front();
+      extend(verb);
+      verb.options.front() = scenario;
+      extended_.push_back(std::move(verb));
+    }
+    argc = take_inspection_words(argc, argv, inspection_words_);
     Verb another_run = run_verb(subject_, argv[0]);
     extend(another_run);
     extended_.push_back(test_verb(std::move(another_run), flags_, trace_filter_));
@@ -182,6 +191,7 @@ class CommandLine {
   std::vector<OracleRule> rules_;
   std::vector<Verb> extended_;
   Flags flags_;
+  std::vector<std::string> inspection_words_;
   TraceFilter trace_filter_;
   bool has_file_ = true;
   /// The directory of --keep did not exist before this command.

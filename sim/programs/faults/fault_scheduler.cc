@@ -98,7 +98,7 @@ bool FaultScheduler::delays_faults() const {
 
 void FaultScheduler::keep_quiet(Duration time) {
   quiet_until_ = std::max(quiet_until_, now() + time);
-  if (!is_quiet()) return;
+  if (!is_healing()) return;
   has_news_ = true;
   sites_end_ = std::min(sites_end_, now());
   if (heal_) heal_();
@@ -139,7 +139,8 @@ const OperatorAction* FaultScheduler::next_action(std::uint32_t host) const {
 
 SimTime FaultScheduler::time_of_action(std::uint32_t host) const {
   if (next_action(host) == nullptr || begin_ == kSimNever || was_setup_interrupted_) return kSimNever;
-  return begin_ + std::get<Moment>(faults_[index_of_action(host)].trigger).after;
+  const SimTime due = begin_ + std::get<Moment>(faults_[index_of_action(host)].trigger).after;
+  return due <= stopped_at_ ? due : kSimNever;
 }
 
 std::optional<std::uint32_t> FaultScheduler::host_in_turn() const {

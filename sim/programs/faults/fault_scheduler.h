@@ -75,7 +75,7 @@ class FaultScheduler final : public FaultGuide {
   bool spares(HostId host) const override;
   bool delays_faults() const override;
   bool needs_both_directions_cut() const override { return !parts_.cluster.nodes; }
-  bool is_quiet() const override { return now() < quiet_until_; }
+  bool is_quiet() const override { return is_healing() || stopped_at_ != kSimNever; }
   void set_healer(std::function<void()> heal) override { heal_ = std::move(heal); }
   void on_fault(const Occurrence& fault) override;
 
@@ -89,6 +89,9 @@ class FaultScheduler final : public FaultGuide {
 
   /// A program asks for this time without faults. Those that stand end now, and all hosts must take a step.
   void keep_quiet(Duration time);
+  bool is_healing() const { return now() < quiet_until_; }
+  /// No fault or action begins from now on. Those that stand last their time.
+  void stop_new_faults() { stopped_at_ = now(); }
   bool take_news() { return std::exchange(has_news_, false); }
 
   // The hosts ask these for their actions.
@@ -165,6 +168,7 @@ class FaultScheduler final : public FaultGuide {
   SimTime sites_end_;
   SimTime actions_end_;
   SimTime quiet_until_;
+  SimTime stopped_at_ = kSimNever;
   /// This is empty if the world has no faults.
   std::function<void()> heal_;
   bool has_news_ = false;

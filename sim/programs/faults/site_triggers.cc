@@ -99,6 +99,7 @@ std::optional<SiteHit> FaultScheduler::visit(std::uint32_t host, bool is_of_acti
 
 std::optional<SiteHit> FaultScheduler::find_hit(std::uint32_t host, const FaultSite& site,
                                                 const RequestVisit* request) {
+  if (stopped_at_ != kSimNever) return std::nullopt;
   for (Fault& fault : faults_) {
     if (std::holds_alternative<GivenVisit>(fault.trigger))
       if (auto hit = hit_at_visit(fault, site)) return hit;

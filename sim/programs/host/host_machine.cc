@@ -90,6 +90,17 @@ std::string value_in(const Program& program, const std::string& name) {
   return setting->substr(name.size() + 1);
 }
 
+/// An image may have no shell, and its PATH is searched without one.
+void make_users_program(Program& program, const std::vector<std::string>& words, const Container* container) {
+  program.is_of_user = true;
+  program.path = container != nullptr ? words.front() : "/bin/sh";
+  program.arguments = words;
+  if (container != nullptr)
+    program.directory = container->directory;
+  else
+    program.arguments.insert(program.arguments.begin(), {"sh", "-c", R"(exec "$@")", "sh"});
+}
+
 bool is_in_run(const std::string& directory) { return directory.starts_with(std::string(kRunMount) + '/'); }
 
 /// Makes the directories of an absolute path from the top, each by its path without the first slash.
@@ -191,6 +202,7 @@ void HostMachine::start(Slot slot, const std::string& command, const Start& star
   PAWL_CHECK(has_files_);
   PAWL_CHECK(!commands_[slot]);
   Program program = program_of(command, start);
+  if (slot == kUser) make_users_program(program, *start.users_words, setup_.container.get());
   program.is_init = slot == kMain && program.stop_signal != 0 && !setup_.container->has_init;
   program.keeps_background = slot >= kFirstExecSlot;
   if (container_root_ && slot == kMain) container_root_->empty_memory_mounts();
@@ -212,15 +224,18 @@ void HostMachine::start(Slot slot, const std::string& command, const Start& star
                      {{kVoidstarPath, voidstar_library()}},
                      is_guidance,
                      start.holds,
-                     start.paths},
+                     start.paths,
+                     debugger_},
                     choices_, directory_);
   if (has_disk_failed_) process->fail_disk();
   process->set_disk_full(is_disk_full_, lacks_inodes_);
   if (lists_calls_) process->list_calls();
-  commands_[slot].emplace(std::move(process), setup_.node ? RunningCommand::OutputIs::Bytes
-                                              : setup_.is_client || setup_.role == HostSetup::Role::Properties
-                                                  ? RunningCommand::OutputIs::Lines
-                                                  : RunningCommand::OutputIs::Log);
+  using enum RunningCommand::OutputIs;
+  const bool has_lines = setup_.is_client || setup_.role == HostSetup::Role::Properties;
+  commands_[slot].emplace(std::move(process), slot == kUser ? ForUser
+                                              : setup_.node ? Bytes
+                                              : has_lines   ? Lines
+                                                            : Log);
 }
 
 template <class Action>

@@ -23,8 +23,9 @@ namespace pawl::sim::external {
 class HostMachine {
  public:
   /// A host runs its own command, and beside it at most one other, such as a readiness check. The
-  /// slots from kFirstExecSlot on are for what `docker exec` would start: hooks and test commands.
-  enum Slot : std::uint8_t { kMain, kSide, kFirstExecSlot };
+  /// slots from kFirstExecSlot on are for what `docker exec` would start: hooks and test commands. kUser is
+  /// for the command of `pawl-sim exec`.
+  enum Slot : std::uint8_t { kMain, kSide, kUser, kFirstExecSlot };
 
   /// The real files that outlast the machine.
   struct Remains {
@@ -54,6 +55,8 @@ class HostMachine {
     /// As in ProcessSetup.
     HostHolds* holds = nullptr;
     PathObserver* paths = nullptr;
+    /// In the slot kUser, these take the place of the command's text.
+    const std::vector<std::string>* users_words = nullptr;
   };
   void start(Slot slot, const std::string& command, const Start& start);
   /// SIGKILL, if it still runs.
@@ -76,6 +79,8 @@ class HostMachine {
   /// With `may_lack_inodes`, the disk also refuses new files every other time that it fills up.
   void set_disk_full(bool is_full, bool may_lack_inodes);
   void list_calls() { lists_calls_ = true; }
+  /// As in ProcessSetup.
+  void set_debugger(Debugger* debugger) { debugger_ = debugger; }
 
   /// Begins a step: copies the host's files to a new disk, and writes back what has been dirty for long.
   void set_time(std::int64_t now, std::int64_t wall, SimTime run_time);
@@ -127,6 +132,7 @@ class HostMachine {
   /// Of the last time that the disk filled up and could have lacked inodes.
   std::optional<bool> lacked_inodes_;
   bool lists_calls_ = false;
+  Debugger* debugger_ = nullptr;
   std::int64_t now_ = 0;
   std::int64_t wall_ = 0;
   /// Of the wall clock from the monotonic one, as the commands last saw it.

@@ -59,6 +59,7 @@ RunningCommand::Output RunningCommand::step(std::int64_t now, std::int64_t wall)
   Output output{process_->step(now, wall)};
   ProcessOutput& raw = output.process;
   wake_at_ = raw.wake_at;
+  if (output_is_ == OutputIs::ForUser) return output;
   const bool is_last = !raw.end.empty();
   if (output_is_ != OutputIs::Bytes)
     split_lines(partial_output_, std::exchange(raw.standard_output, {}), is_last,

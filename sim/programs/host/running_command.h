@@ -17,8 +17,8 @@ namespace pawl::sim::external {
 /// Members throw CannotSimulate.
 class RunningCommand {
  public:
-  /// What its standard output is taken as.
-  enum class OutputIs : std::uint8_t { Log, Lines, Bytes };
+  /// What its standard output is taken as. With ForUser, none of its output is read.
+  enum class OutputIs : std::uint8_t { Log, Lines, Bytes, ForUser };
   struct Output {
     /// Without the text of assertions, and of the standard streams unless that is taken as bytes.
     ProcessOutput process;

@@ -76,7 +76,7 @@ void HostFaults::end_action(bool has_succeeded) {
 
 SimTime HostFaults::heal() {
   const auto ends = [&](SimTime& until) {
-    const bool is_over = until <= run_.now() || (until != kSimNever && run_.faults.is_quiet());
+    const bool is_over = until <= run_.now() || (until != kSimNever && run_.faults.is_healing());
     if (is_over) until = kSimNever;
     return is_over;
   };

@@ -46,6 +46,7 @@ Role::Role(const Boot& boot)
       holds_(run_.holds.of_host(index_, boot.choices)) {
   PAWL_CHECK(state_.machine == nullptr);
   state_.machine = &host_.machine();
+  host_.machine().set_debugger(state_.debugger);
   host_.machine().choices().set_busy_loops(run_.holds.busy_loops());
   record_losses(boot.image.losses);
   abandon_calls();
@@ -124,7 +125,7 @@ RoleStep Role::step(Now now) {
   host_.begin_step(now);
   const bool are_faults_on =
       run_.phase() == Phase::Driving && run_.now() >= run_.faults.begin() && !run_.faults.is_quiet();
-  if (run_.faults.is_quiet()) host_.end_downtime();
+  if (run_.faults.is_healing()) host_.end_downtime();
   machine.choices().set_stalls(are_faults_on ? run_.style.stalls : StallRate{});
   if (run_.style.is_synced && setup_.role == HostSetup::Role::Server && run_.phase() == Phase::Driving &&
       !std::exchange(state_.has_synced, true))
@@ -166,9 +167,9 @@ void Role::run_commands() {
     if (!faults_.is_halted()) direct();
     host_.machine().exchange();
     if (round == kRoundsPerStep) break;
-    bool has_run = false;
+    bool has_run = state_.run_users_command && state_.run_users_command(host_);
     for (std::size_t slot = 0; slot < host_.machine().slot_count(); ++slot)
-      has_run = run(static_cast<Slot>(slot)) || has_run;
+      if (slot != Slot::kUser) has_run = run(static_cast<Slot>(slot)) || has_run;
     if (!has_run) break;
   }
 }

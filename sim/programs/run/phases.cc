@@ -34,6 +34,7 @@ Duration RunPhases::plan(Duration warmup, Duration length) {
 }
 
 void RunPhases::advance() {
+  if (is_frozen_) return;
   if (phase_ == Phase::Starting && await_setup_complete()) await(HostSetup::Role::Server, Phase::Setup);
   if (phase_ == Phase::Setup && await_test_command()) await(HostSetup::Role::Setup, Phase::Driving);
   if (phase_ == Phase::Recovering) {

@@ -29,6 +29,8 @@ class RunPhases {
 
   /// After each step of a host, enters the next phase, or records that this one takes too long.
   void advance();
+  /// From now on, advance() does nothing, and the run has no end.
+  void freeze() { is_frozen_ = true; }
   void begin_recovery();
   /// Lets the drivers reach their end, and then stops those that are left.
   void end_drivers();
@@ -89,6 +91,7 @@ class RunPhases {
   /// The names of the drivers that were still running when the service was judged.
   std::string judged_drivers_;
   bool has_news_ = false;
+  bool is_frozen_ = false;
   bool has_load_ended_ = false;
   bool is_service_excused_ = false;
 };

@@ -3,6 +3,7 @@
 // them.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -51,6 +52,11 @@ struct HostState : HostRecord {
   bool has_synced = false;
   /// This is null while the host has no power.
   HostMachine* machine = nullptr;
+  /// It is null unless gdb is to look at the host.
+  Debugger* debugger = nullptr;
+  /// If this is set, it runs the slot kUser before the others take each turn, and returns whether that has
+  /// run.
+  std::function<bool(Host&)> run_users_command{};
 };
 
 /// What has travelled between the drivers and the servers.

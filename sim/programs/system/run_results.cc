@@ -8,6 +8,7 @@
 #include <iterator>
 
 #include "sim/base/strings.h"
+#include "sim/cli/moment.h"
 #include "sim/oracle/builtin.h"
 #include "sim/programs/host/host_machine.h"
 #include "sim/programs/verdict/verdict.h"
@@ -140,8 +141,8 @@ bool is_history_checked(const RunParts& run) {
 void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool has_own_choices,
                      RunResult& result) {
   RunParts& run = *plan.run;
-  save_files(run, settings,
-             has_own_choices && !run.cluster.keep.empty() && !settings.stop_before_event && !settings.branch);
+  const bool is_whole_run = has_own_choices && !settings.stop_before_event && !settings.branch;
+  save_files(run, settings, !run.cluster.keep.empty() && (is_whole_run || stops_at_moment(settings)));
   record_obligations(run);
   if (!result.violation || run.phase() == Phase::Done) run.phases.record_gaps();
   run.holds.record(run.cluster, plan.workload ? plan.workload->history.told() : run.traffic.history.calls(),

@@ -13,6 +13,7 @@
 #include "sim/evidence/stacks.h"
 #include "sim/isolation/second_attempt.h"
 #include "sim/programs/host/cpu_pin.h"
+#include "sim/programs/inspection/inspector.h"
 #include "sim/programs/maelstrom/services.h"
 #include "sim/programs/roles/role.h"
 #include "sim/programs/roles/workload_run.h"
@@ -403,7 +404,8 @@ struct RunnerState {
 };
 
 /// Makes one run, and leaves its parts in `plan`.
-RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan& plan) {
+RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan& plan,
+                  Inspector* inspector = nullptr) {
   const CpuPin pin;
   RunSettings settings = source.settings;
   if (settings.trace)
@@ -414,6 +416,7 @@ RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan&
       [&](Stream& choices) {
         plan = draw_plan(source, choices);
         add_known_secrets(plan.run->cluster, plan.run->traffic.secrets);
+        if (inspector != nullptr) inspector->begin_repeat(*plan.run);
         return plan;
       },
       settings, stacks);
@@ -422,6 +425,9 @@ RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan&
   complete_result(plan, source.settings,
                   !source.is_trial() && source.settings.choices == source.scenario.choices(), result);
   mask_secrets(plan.run->traffic.secrets, result, settings.story);
+  if (inspector != nullptr)
+    inspector->end_repeat(*plan.run, result,
+                          [&](HostId first, const auto& goes_on) { world.linger(first, goes_on); });
   return result;
 }
 
@@ -493,8 +499,17 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
       result = perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops, endings()},
                        state.stacks, first);
     }
-    if (!first.run->holds.has_changed_code()) return result;
-    script = first.run->holds.script();
+    const bool has_changed_code = first.run->holds.has_changed_code();
+    if (has_changed_code) script = first.run->holds.script();
+    if (Inspector* const inspector = Inspector::active()) {
+      if (!inspector->plan_repeat(first.run->cluster, result, settings)) return result;
+      first = {};
+      start_again(settings, "to be inspected");
+      return perform({scenario, cluster, settings, state.directories, nullptr,
+                      has_changed_code ? &script : nullptr, stops, endings()},
+                     state.stacks, first, inspector);
+    }
+    if (!has_changed_code) return result;
     first_failure = result.violation;
     // A search begins with a failure that counts. It needs only the evidence of the small runs that it
     // records.
