@@ -42,7 +42,7 @@ std::string GdbSession::attach() {
     return {};
   }
   if (wanted_.empty())
-    return fmt::format("no program other than a shell runs; {}; --process may name one that starts later",
+    return fmt::format("{}; name a shell, or a program that starts later, with --process",
                        program_.listing());
   if (wanted_.find_first_not_of("0123456789") == std::string::npos)
     return fmt::format("there is no process {}; {}", wanted_, program_.listing());

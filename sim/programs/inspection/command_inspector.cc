@@ -103,8 +103,9 @@ class CommandInspector final : public Inspector {
   /// Returns false if the command is over.
   bool take_output(const ProcessOutput& output) {
     input_wait_ = output.input_wait;
-    if (!show_to_user(STDERR_FILENO, output.standard_error) ||
-        !show_to_user(STDOUT_FILENO, output.standard_output))
+    // A shell's prompt is on standard error, and follows the output of its last command.
+    if (!show_to_user(STDOUT_FILENO, output.standard_output) ||
+        !show_to_user(STDERR_FILENO, output.standard_error))
       end_with(128 + SIGPIPE);
     else if (!output.end.empty())
       end_with(output.exit_code);

@@ -184,6 +184,18 @@ class Slow(InspectionTest):
         self.write("image")
         self.sim("exec s.textproto --at 1s n0 -- missing", code=65, says="cannot run missing")
 
+    def test_malformed_packets_and_writes_are_refused(self):
+        self.write("server")
+        packets = {"m": "E01", "m0,8": "E01", "mzz,1": "E01", "m1,2,3": "E01", "Hg7": "E01", "T": "E01",
+                   "Z0,0,1": "E01", "Z0,": "E01",
+                   "Z2,0,8": "E01", "Z2,1001,40": "E01", "Z2,ffffffffffffffff,8": "E01", "vCont;": "E01",
+                   "vCont;s": "E01", "vCont;x:1": "E01", "G00": "E01", "P0=00": "E01", "M1000,1:00": "E01",
+                   "qXfer:auxv:read::ffffff,1": "E01", "vFile:open:": "F-1,16", "vFile:open:2f,0,0": "F-1,2",
+                   "vFile:open:2f,1,0": "F-1,1e", "vFile:pread:0,1,0": "F-1,9", "vFile:close:1": "F-1,9", "unknown": ""}
+        output = self.gdb("s.textproto --at 1s n0", *(f"maintenance packet {it}" for it in packets), "continue",
+                          says=f"kept its hash, {self.hash()}")
+        self.assertEqual(packets, dict(re.findall(r'sending: (.*)\nreceived: "(.*)"', output)))
+
     def test_the_tutorial(self):
         shutil.copytree(EXAMPLES / "servers/debugging", self.directory, dirs_exist_ok=True)
         build = ["c++", "-g", "-pthread", "-o", "ids", "ids.cc"]
@@ -212,6 +224,7 @@ class Slow(InspectionTest):
 
     def test_input_and_output(self):
         self.write("server")
+        self.sim("exec s.textproto --at 1s n0 -- sh -i +m", input="echo out\n", says=r"out\n\$ ")
         lines = "".join(f"{number}\n" for number in range(50_000))
         self.assertIn(lines, self.sim("exec s.textproto --at 1s n0 -- cat", input=lines))
         self.assertIn(lines, self.sim("exec s.textproto --at 1s n0",
@@ -223,6 +236,7 @@ class Slow(InspectionTest):
     def test_a_command_waits_for_a_host_without_power(self):
         self.write("server", POWER_CUTS)
         cut = re.search(r"([\d.]+) n0 DIES", self.sim("replay s.textproto --no-evidence"))[1]
+        self.gdb(f"s.textproto --at {float(cut) + 0.1:.3f}s n0", code=64, says="the host has no process; name a shell")
         self.sim(f"exec s.textproto --at {float(cut) + 0.1:.3f}s n0", ["sh", "-c", "sleep 5; echo start $PAWL_START"],
                  says="(?s)n0 has no power.*start [12]\n")
 
