@@ -136,12 +136,13 @@ void Descriptors::forget(Group& group, std::uint32_t first, std::uint32_t last) 
   const auto is_closed = [&](int number) {
     return static_cast<std::uint32_t>(number) - first <= last - first;
   };
-  for (Thread& thread : threads_) {
-    if (thread.group != &group || thread.wait != Wait::Io) continue;
-    if (thread.dormant_in != nullptr && std::ranges::none_of(thread.awaited.value(), is_closed, &pollfd::fd))
+  for (const auto& [id, thread] : group.threads) {
+    if (thread->wait != Wait::Io) continue;
+    if (thread->dormant_in != nullptr &&
+        std::ranges::none_of(thread->awaited.value(), is_closed, &pollfd::fd))
       continue;
-    thread.rouse();
-    for (const HeldFile& file : hold_files(tracer_, thread, first, last)) timers_.on_move(group, file);
+    thread->rouse();
+    for (const HeldFile& file : hold_files(tracer_, *thread, first, last)) timers_.on_move(group, file);
   }
   // A descriptor that has been written to is in the cache.
   for (auto file = group.files.lower_bound(static_cast<int>(first));

@@ -201,7 +201,7 @@ ThreadHolds::Outcome ThreadHolds::on_breakpoint(Thread& thread) {
          .is_shared = point.is_atomic || (target && space->shared_region_at(*target) != nullptr),
          .uses_stack = target && point.operand->base == X86_REG_RBP &&
                        *target - thread.registers.rsp + kRedZoneSize < kFrameSizeMax,
-         .has_threads = kernel_.threads.count_of(*thread.group) > 1});
+         .has_threads = thread.group->threads.size() > 1});
   }
   space->update();
   return due && hold(thread, *where, *due) ? Outcome::IsHeld : Outcome::GoesOn;

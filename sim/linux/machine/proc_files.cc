@@ -193,8 +193,8 @@ std::optional<std::string> ProcFiles::machine_file(std::string_view name) const 
 std::optional<std::string> ProcFiles::process_file(const ProcessPath& path) const {
   const Group& process = *path.process;
   const std::string_view name = path.file;
-  if (name == "stat") return stat_of(process, path.command->count_of(process));
-  if (name == "status") return status_of(process, path.command->count_of(process));
+  if (name == "stat") return stat_of(process, process.threads.size());
+  if (name == "status") return status_of(process, process.threads.size());
   // No process has a terminal.
   if (name == "ctty") return "";
   if (name == "statm")

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,8 @@ struct MemoryRegion {
 };
 
 std::vector<MemoryRegion> memory_map_of(pid_t tid);
+/// Without its path. From Linux 6.11 on, it costs the same however many mappings there are.
+std::optional<MemoryRegion> region_at(pid_t tid, std::uint64_t address);
 /// The file that it has executed, by the same path as in its mappings.
 std::string executable_of(pid_t tid);
 /// It goes by that file, because a script gives the process its own name.

@@ -148,7 +148,8 @@ void Family::on_end(Group& process, int status) {
   }
   notify_parent(process);
   for (const int job_id : jobs) hang_up_if_orphaned(job_id);
-  threads_.note_signal();
+  // Its descriptors have closed.
+  threads_.note_io();
 }
 
 int Family::adopter_for(const Group& process) {
@@ -160,6 +161,7 @@ int Family::adopter_for(const Group& process) {
 
 void Family::notify_parent(Group& zombie) {
   Group* const parent = threads_.find_process(zombie.parent_id);
+  if (parent != nullptr) threads_.note_signal(*parent);
   if (parent != nullptr && zombie.exit_signal != 0 && !parent->child_action.is_ignored) {
     siginfo_t info = signals_.child_signal(zombie);
     info.si_signo = zombie.exit_signal;

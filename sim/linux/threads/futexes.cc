@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
+#include <optional>
 #include <utility>
 
 #include "sim/linux/memory/memory_map.h"
@@ -22,42 +24,44 @@ std::uint32_t bits_of(const Thread& thread) {
   return has_bits(thread) ? static_cast<std::uint32_t>(thread.argument(5)) : FUTEX_BITSET_MATCH_ANY;
 }
 
-/// False if the thread has been requeued.
-bool has_futex_changed(const Thread& thread) {
-  return thread.wait == Wait::Futex && !thread.is_requeued &&
-         thread.load<int>(thread.argument(0)) != thread.int_argument(2);
+FutexKey shared_key_of(const Thread& thread, std::uint64_t address) {
+  const std::optional<MemoryRegion> region = region_at(thread.tid, address);
+  if (!region || !region->permissions.ends_with('s')) return {.process = thread.group->id, .place = address};
+  return {
+      .device = region->device, .inode = region->inode, .place = region->offset + address - region->begin};
 }
 
 FutexKey key_of(const Thread& thread, std::uint64_t address) {
-  if ((thread.int_argument(1) & FUTEX_PRIVATE_FLAG) == 0)
-    for (const MemoryRegion& region : memory_map_of(thread.tid))
-      if (region.begin <= address && address < region.end && region.permissions.ends_with('s'))
-        return {
-            .device = region.device, .inode = region.inode, .place = region.offset + address - region.begin};
+  if ((thread.int_argument(1) & FUTEX_PRIVATE_FLAG) == 0) return shared_key_of(thread, address);
   return {.process = thread.group->id, .place = address};
 }
 
 }  // namespace
 
-void abandon_robust_mutexes(const Thread& thread) {
+void Futexes::abandon_robust_mutexes(const Thread& thread) {
   std::uint64_t head = 0;
   std::size_t size = 0;
   if (syscall(SYS_get_robust_list, thread.tid, &head, &size) != 0 || head == 0) return;
   const auto list = thread.load<robust_list_head>(head);
-  auto entry = reinterpret_cast<std::uint64_t>(list.list.next);
-  for (int count = 0; entry != head && entry != 0 && count < ROBUST_LIST_LIMIT; ++count) {
+  const auto abandon = [&](std::uint64_t entry) {
     const std::uint64_t place = entry + static_cast<std::uint64_t>(list.futex_offset);
     if (const auto word = thread.load<std::uint32_t>(place); std::cmp_equal(word & FUTEX_TID_MASK, thread.id))
       thread.store(place, (word & FUTEX_WAITERS) | FUTEX_OWNER_DIED);
+    wake_all(thread, place);
+  };
+  auto entry = reinterpret_cast<std::uint64_t>(list.list.next);
+  for (int count = 0; entry != head && entry != 0 && count < ROBUST_LIST_LIMIT; ++count) {
+    abandon(entry);
     entry = thread.load<std::uint64_t>(entry);
   }
+  // It may have released this one without having woken anybody yet.
+  if (list.list_op_pending != nullptr) abandon(reinterpret_cast<std::uint64_t>(list.list_op_pending));
 }
 
 void Futexes::wait(Thread& thread) {
   if (thread.load<int>(thread.argument(0)) != thread.int_argument(2)) return thread.answer(-EAGAIN);
   thread.futex = key_of(thread, thread.argument(0));
   thread.futex_bits = bits_of(thread);
-  thread.is_requeued = false;
   if (thread.argument(3) == 0) return clock_.begin_wait(thread, Wait::Futex, kForever);
   const std::int64_t time = nanoseconds_of(thread.load<timespec>(thread.argument(3)));
   if (!has_bits(thread)) return clock_.begin_wait(thread, Wait::Futex, kClockReadCost + time);
@@ -85,12 +89,13 @@ void Futexes::requeue(Thread& thread) {
   const FutexKey to = key_of(thread, thread.argument(4));
   const int woken = wake_waiters(from, thread.int_argument(2), FUTEX_BITSET_MATCH_ANY);
   int moved = 0;
-  for (Thread& other : threads_) {
+  for (Thread* other : threads_.dormant().waiting_on(from, FUTEX_BITSET_MATCH_ANY,
+                                                     static_cast<std::uint32_t>(thread.int_argument(3))))
+    other->rouse();
+  for (Thread& other : threads_.alert()) {
     if (other.wait != Wait::Futex || other.futex != from) continue;
     if (moved == thread.int_argument(3)) break;
-    other.rouse();
     other.futex = to;
-    other.is_requeued = true;
     ++moved;
   }
   thread.answer(woken + moved);
@@ -111,15 +116,8 @@ int Futexes::wake_waiters(const FutexKey& key, int count, std::uint32_t bits) {
   return woken;
 }
 
-/// The kernel changes a word when a thread ends, and its own wake-up finds nobody waiting.
-void Futexes::wake_joiners(const Group& group) {
-  for (Thread& thread : threads_)
-    if ((thread.group == &group || thread.futex.process == 0) && has_futex_changed(thread)) thread.answer(0);
-}
-
-void Futexes::wake_heirs() {
-  for (Thread& thread : threads_)
-    if (thread.futex.process == 0 && has_futex_changed(thread)) thread.answer(0);
+void Futexes::wake_all(const Thread& thread, std::uint64_t address) {
+  wake_waiters(shared_key_of(thread, address), INT_MAX, FUTEX_BITSET_MATCH_ANY);
 }
 
 }  // namespace pawl::sim::external

@@ -8,10 +8,6 @@
 
 namespace pawl::sim::external {
 
-/// The thread is about to end. Marks the robust mutexes that it holds, as the kernel would if they named its
-/// real ID.
-void abandon_robust_mutexes(const Thread& thread);
-
 class Futexes {
  public:
   Futexes(ThreadTable& threads, const VirtualClock& clock) : threads_(threads), clock_(clock) {}
@@ -21,10 +17,11 @@ class Futexes {
   void wake(Thread& thread);
   void requeue(Thread& thread);
 
-  /// After a thread of the group has ended.
-  void wake_joiners(const Group& group);
-  /// After a process has ended, which may have held a robust mutex in shared memory.
-  void wake_heirs();
+  /// The thread is about to end. Marks the robust mutexes that it holds and wakes their waiters, as the
+  /// kernel would if they named its real ID.
+  void abandon_robust_mutexes(const Thread& thread);
+  /// Wakes all that wait at this address of the thread's process. The real kernel's own wake-ups find nobody.
+  void wake_all(const Thread& thread, std::uint64_t address);
 
  private:
   int wake_waiters(const FutexKey& key, int count, std::uint32_t bits);

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <ranges>
 #include <utility>
 
 #include "core/base/check.h"
@@ -59,6 +60,7 @@ std::string end_text(int status) {
 
 void Processes::set_tid_address(Thread& thread) {
   parts_.tracer.perform(thread);
+  thread.exit_futex = thread.argument(0);
   thread.answer(thread.id);
 }
 
@@ -83,14 +85,16 @@ void Processes::execute(Thread& thread) {
 }
 
 void Processes::prepare_end(const Group* group) {
-  for (const Thread& thread : parts_.threads)
-    if (group == nullptr || thread.group == group) abandon_robust_mutexes(thread);
+  if (group == nullptr)
+    for (const Group& each : parts_.threads.groups()) prepare_end(&each);
+  else
+    for (const auto& [id, thread] : group->threads) parts_.futexes.abandon_robust_mutexes(*thread);
 }
 
 void Processes::exit_thread(Thread& thread) {
-  abandon_robust_mutexes(thread);
+  parts_.futexes.abandon_robust_mutexes(thread);
   // The kernel would not report the end of a main thread before that of the others.
-  if (thread.tid == thread.group->pid && parts_.threads.count_of(*thread.group) > 1)
+  if (thread.tid == thread.group->pid && thread.group->threads.size() > 1)
     parts_.clock.begin_wait(thread, Wait::Exit, kForever);
 }
 
@@ -116,6 +120,7 @@ void Processes::on_clone(Thread& parent) {
   }
   if ((flags & CLONE_PARENT_SETTID) != 0) parent.store(parent.argument(2), child.id);
   if ((flags & CLONE_CHILD_SETTID) != 0) child.store(parent.argument(3), child.id);
+  if ((flags & CLONE_CHILD_CLEARTID) != 0) child.exit_futex = parent.argument(3);
   parent.new_child_id = child.id;
   if ((flags & CLONE_VFORK) != 0) parts_.clock.begin_wait(parent, Wait::Vfork, kForever);
 }
@@ -131,15 +136,15 @@ void Processes::on_failed_fork(Thread& thread) {
 }
 
 void Processes::release_vfork_parent(const Group& child) {
-  for (Thread& thread : parts_.threads)
+  // Such a wait is never dormant.
+  for (Thread& thread : parts_.threads.alert())
     if (thread.wait == Wait::Vfork && thread.new_child_id == child.id) thread.wait = Wait::None;
 }
 
 void Processes::on_exec(Thread& thread) {
   // The kernel has ended the other threads. It reports that for all but the main one.
-  for (Thread& other : parts_.threads)
-    if (other.group == thread.group && &other != &thread && other.tid != thread.group->pid)
-      parts_.tracer.reap(other);
+  for (const auto& [id, other] : thread.group->threads)
+    if (other != &thread && other->tid != thread.group->pid) parts_.tracer.reap(*other);
   parts_.threads.leave_alone(thread);
   thread.next_tid = 0;
   thread.leads_threads = false;
@@ -165,12 +170,10 @@ void Processes::on_death(Thread& thread, int status) {
   if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) throw killed_from_outside();
   parts_.threads.note_io();
   if (thread.call() == SYS_exit && WIFEXITED(status) && thread.tid != group.pid) {
+    Thread& main_thread = *group.threads.at(group.id);
+    if (thread.exit_futex != 0) parts_.futexes.wake_all(main_thread, thread.exit_futex);
     parts_.threads.remove_thread(thread);
-    parts_.futexes.wake_joiners(group);
-    Thread* const main_thread = parts_.threads.find(group.id);
-    PAWL_CHECK(main_thread != nullptr);
-    if (main_thread->wait == Wait::Exit && parts_.threads.count_of(group) == 1)
-      main_thread->wait = Wait::None;
+    if (main_thread.wait == Wait::Exit && group.threads.size() == 1) main_thread.wait = Wait::None;
     return;
   }
   end_process(group, status, &thread);
@@ -196,12 +199,12 @@ void Processes::end_process(Group& group, int status, const Thread* reaped) {
   }
   if (group.id == first_id_) first_status_ = status;
   if (awaits_all_ && group.creator_id == first_id_ && first_exec_count_ == 1) child_status_ = status;
-  for (Thread& thread : parts_.threads)
-    if (thread.group == &group && &thread != reaped) parts_.tracer.reap(thread);
+  // The main thread comes last, because the kernel reports its end only after those of the others.
+  for (const auto& [id, thread] : std::views::reverse(group.threads))
+    if (thread != reaped) parts_.tracer.reap(*thread);
   release_vfork_parent(group);
   parts_.timers.on_exit(group);
   parts_.threads.end_process(group);
-  parts_.futexes.wake_heirs();
   parts_.family.on_end(group, status);
   if (parts_.threads.size() > 0) return;
   PAWL_CHECK(first_status_.has_value());

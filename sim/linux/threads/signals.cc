@@ -235,21 +235,20 @@ void Signals::signal_thread(Thread& thread, const siginfo_t& info) {
   if (!is_blocked) return queue_signal(thread, info);
   // It stays pending in the kernel, where sigwait and signalfd find it.
   send_signal(thread, info);
-  threads_.note_signal(thread.group);
+  threads_.note_signal(*thread.group);
 }
 
 void Signals::signal_group(Group& group, const siginfo_t& info) {
-  Thread* oldest = nullptr;
-  for (Thread& thread : threads_) {
-    if (thread.group != &group || thread.wait == Wait::Exit || blocks(thread, info.si_signo)) continue;
-    if (oldest == nullptr || thread.id < oldest->id) oldest = &thread;
-  }
+  const auto taker = std::ranges::find_if(group.threads, [&](const auto& each) {
+    return each.second->wait != Wait::Exit && !blocks(*each.second, info.si_signo);
+  });
+  Thread* const oldest = taker == group.threads.end() ? nullptr : taker->second;
   if (oldest != nullptr && is_withheld_from_init(group, info)) return;
   if (controls_job(group, info.si_signo, oldest == nullptr)) return;
   if (oldest != nullptr) return queue_signal(*oldest, info);
   siginfo_t sent = disguised(info);
   syscall(SYS_rt_sigqueueinfo, group.pid, sent.si_signo, &sent);
-  threads_.note_signal(&group);
+  threads_.note_signal(group);
 }
 
 /// Kills, stops or continues the process. Returns whether the signal has nothing else to do.
@@ -266,10 +265,12 @@ bool Signals::controls_job(Group& group, int signal, bool is_blocked) {
 
 void Signals::report_to_parent(Group& child, int status) {
   child.status = status;
-  threads_.note_signal();
+  // A process that goes on must try its calls again.
+  threads_.note_signal(child);
   Group* const parent = threads_.find_process(child.parent_id);
-  if (parent != nullptr && !parent->child_action.is_ignored &&
-      (parent->child_action.flags & SA_NOCLDSTOP) == 0)
+  if (parent == nullptr) return;
+  threads_.note_signal(*parent);
+  if (!parent->child_action.is_ignored && (parent->child_action.flags & SA_NOCLDSTOP) == 0)
     signal_group(*parent, child_signal(child));
 }
 

@@ -53,13 +53,14 @@ ThreadTable::ThreadTable(pid_t first_process, std::uint32_t number, bool is_init
     : next_id_(kOutsideId + 1 + static_cast<int>(number % 1'000'000) * kIdsPerProgram) {
   Thread& thread = add_process(first_process, kOutsideId);
   Group& first = *thread.group;
-  if (is_init) thread.id = first.id = kInitId;
+  if (is_init) renumber(thread, first.id = kInitId);
   first.job_id = first.session_id = first.id;
 }
 
 Thread* ThreadTable::find(int id) {
-  const auto found = std::ranges::find(threads_, id, &Thread::id);
-  return found == threads_.end() ? nullptr : &*found;
+  for (const Group& group : groups_)
+    if (const auto found = group.threads.find(id); found != group.threads.end()) return found->second;
+  return nullptr;
 }
 
 std::vector<Group*> ThreadTable::processes() {
@@ -70,8 +71,8 @@ std::vector<Group*> ThreadTable::processes() {
 }
 
 Group* ThreadTable::find_process(int id) {
-  for (Group* group : processes())
-    if (group->id == id) return group;
+  for (std::list<Group>* list : {&groups_, &zombies_})
+    if (const auto found = std::ranges::find(*list, id, &Group::id); found != list->end()) return &*found;
   return nullptr;
 }
 
@@ -87,15 +88,12 @@ bool ThreadTable::is_orphaned(int job_id) {
   });
 }
 
-std::size_t ThreadTable::count_of(const Group& group) const {
-  return static_cast<std::size_t>(std::ranges::count(threads_, &group, &Thread::group));
-}
-
 Thread& ThreadTable::add_thread(pid_t tid, Group& group) {
   Thread& thread = threads_.emplace_back();
   thread.tid = tid;
   thread.id = next_id_++;
   thread.group = &group;
+  group.threads.emplace(thread.id, &thread);
   thread.turn = ++last_turn_;
   alert_.emplace(thread.turn, std::prev(threads_.end()));
   return thread;
@@ -133,14 +131,15 @@ void ThreadTable::rouse_all() {
   while (!not_alert_.empty()) rouse(*not_alert_.begin()->second);
 }
 
-template <class Test>
-void ThreadTable::remove_threads_if(const Test& test) {
-  threads_.remove_if([&](Thread& thread) {
-    if (!test(thread)) return false;
-    thread.rouse();
-    alert_.erase(thread.turn);
-    return true;
-  });
+void ThreadTable::erase(Thread& thread) {
+  thread.rouse();
+  thread.group->threads.erase(thread.id);
+  threads_.erase(alert_.extract(thread.turn).mapped());
+}
+
+void ThreadTable::renumber(Thread& only_thread, int id) {
+  only_thread.id = id;
+  only_thread.group->threads = {{id, &only_thread}};
 }
 
 Thread& ThreadTable::add_process(pid_t pid, int parent_id) {
@@ -149,18 +148,20 @@ Thread& ThreadTable::add_process(pid_t pid, int parent_id) {
                .pid = pid, .id = next_id_, .parent_id = parent_id, .creator_id = parent_id, .gaps = &gaps_}));
 }
 
-void ThreadTable::remove_thread(const Thread& thread) {
+void ThreadTable::remove_thread(Thread& thread) {
   PAWL_CHECK(thread.id != thread.group->id);
-  remove_threads_if([&](const Thread& each) { return &each == &thread; });
+  erase(thread);
 }
 
 void ThreadTable::leave_alone(Thread& thread) {
-  remove_threads_if([&](const Thread& each) { return each.group == thread.group && &each != &thread; });
-  thread.id = thread.group->id;
+  Group& group = *thread.group;
+  group.threads.erase(thread.id);
+  while (!group.threads.empty()) erase(*group.threads.begin()->second);
+  renumber(thread, group.id);
 }
 
 void ThreadTable::end_process(Group& group) {
-  remove_threads_if([&](const Thread& each) { return each.group == &group; });
+  while (!group.threads.empty()) erase(*group.threads.begin()->second);
   const auto place = std::ranges::find(groups_, group.id, &Group::id);
   PAWL_CHECK(place != groups_.end());
   zombies_.splice(zombies_.end(), groups_, place);
@@ -174,12 +175,11 @@ void ThreadTable::remove_zombie(const Group& group) {
   PAWL_CHECK(removed == 1);
 }
 
-void ThreadTable::note_signal(const Group* group) {
-  for (Thread& thread : threads_) {
-    if (group != nullptr && thread.group != group) continue;
-    thread.rouse();
-    thread.may_have_signal = true;
-    thread.has_pending_signal.reset();
+void ThreadTable::note_signal(const Group& group) {
+  for (const auto& [id, thread] : group.threads) {
+    thread->rouse();
+    thread->may_have_signal = true;
+    thread->has_pending_signal.reset();
   }
   note_io();
 }

@@ -46,6 +46,8 @@ struct SignalAction {
   std::uint64_t mask = 0;
 };
 
+struct Thread;
+
 /// A process.
 struct Group {
   /// What it has told rt_sigaction about SIGCHLD.
@@ -66,6 +68,8 @@ struct Group {
   /// The name of the file that it last executed.
   std::string program{};
   bool has_executed = false;
+  /// By their IDs, so the oldest is first.
+  std::map<int, Thread*> threads{};
 
   /// None of its threads runs or ends a wait.
   bool is_stopped = false;
@@ -181,7 +185,8 @@ struct Thread : Tracee {
   /// Valid with Wait::Futex.
   FutexKey futex{};
   std::uint32_t futex_bits = 0;
-  bool is_requeued = false;
+  /// The futex that the kernel clears when the thread ends; 0: none.
+  std::uint64_t exit_futex = 0;
   /// Valid with Wait::Spin: the values of the memory that its loop uses, by address.
   std::map<std::uint64_t, std::uint64_t> spun_words{};
   bool has_spun_too_long = false;
@@ -248,14 +253,13 @@ class ThreadTable {
   Group* process_for(const Thread& caller, int id);
   /// Whether no member of this process group has a parent in another group of its session.
   bool is_orphaned(int job_id);
-  std::size_t count_of(const Group& group) const;
 
   Thread& add_thread(pid_t tid, Group& group);
   Thread& add_process(pid_t pid, int parent_id);
   /// The thread must be alert.
   void move_to_end(Thread& thread);
   /// Not the main thread.
-  void remove_thread(const Thread& thread);
+  void remove_thread(Thread& thread);
   /// Removes the other threads of its process, and makes this the main one.
   void leave_alone(Thread& thread);
   /// Removes its threads, and makes it a zombie.
@@ -264,8 +268,8 @@ class ThreadTable {
 
   /// A call that waits for descriptors may have become ready.
   void note_io() { ++io_version_; }
-  /// A process has ended, or the real kernel was given a signal. With a group, only that one can notice.
-  void note_signal(const Group* group = nullptr);
+  /// A child of this process has changed its state, or the real kernel was given a signal for it.
+  void note_signal(const Group& group);
   std::uint64_t io_version() const { return io_version_; }
 
   std::vector<Gap> take_gaps() { return std::exchange(gaps_, {}); }
@@ -283,8 +287,8 @@ class ThreadTable {
  private:
   using ThreadsByTurn = std::map<std::uint64_t, std::list<Thread>::iterator>;
 
-  template <class Test>
-  void remove_threads_if(const Test& test);
+  void erase(Thread& thread);
+  static void renumber(Thread& only_thread, int id);
 
   std::vector<Gap> gaps_;
   std::list<Group> groups_;
