@@ -89,6 +89,9 @@ WorkloadSettings settings_of(const RunParts& run, const DriverWorkload& setup, c
   }
   // What the user has set also holds in a calm run.
   if (knob(kKeyCountKnob) != 0) settings.key_count = knob(kKeyCountKnob);
+  // After the faults, the run waits until each kind of call has been answered.
+  if (!run.cluster.nodes && run.style.kind != RunStyle::Kind::Calm)
+    settings.reads_rarely = [&run] { return run.phase() == Phase::Driving; };
   if (!run.cluster.nodes) return settings;
   settings.settle = milliseconds(plan.knob(kSettleKnob.name));
   settings.allows_silent_nodes = knob(kSilentNodesKnob) != 0;
@@ -220,7 +223,8 @@ bool WorkloadDriver::perform_if_needed(std::uint32_t node) {
   is_removed_ = !run.style.needs.has(client_choices(), kNeedsOperation);
   if (is_removed_ && run.phase() > Phase::Driving) run.phases.excuse_service();
   const bool is_ok = workload_->generator->perform(*this, node);
-  is_removed_ = false;
+  if (!std::exchange(is_removed_, false) && std::exchange(has_failed_, !is_ok) && is_ok)
+    workload_->generator->on_recovery(*this, node);
   return is_ok;
 }
 

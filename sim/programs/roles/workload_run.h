@@ -103,6 +103,8 @@ class WorkloadDriver : public Connection {
   std::uint64_t detour_count_ = 0;
   /// The current operation is removed. It is still generated, so that the later ones stay as they are.
   bool is_removed_ = false;
+  /// Its last operation that was not removed has failed.
+  bool has_failed_ = false;
   bool reads_replica_ = false;
 };
 

@@ -67,13 +67,17 @@ class SetWorkload final : public EventualWorkload {
       : EventualWorkload(settings), names_(names) {}
 
   bool perform(Connection& connection, std::uint32_t node) override {
-    if (pick(connection, "workload.op", 2) == 0 || settings().is_replica(node))
+    if (picks_read(connection) || settings().is_replica(node))
       return read(connection, node) != Replica::NoAnswer;
     const std::int64_t element = next_element_++;
     const Json body{{"type", names_.add_type}, {names_.element_field, element}};
     if (!record(connection, node, {names_.add_type, std::to_string(element)}, body).is_ok()) return false;
     spreads_.try_emplace(element, connection.client_time());
     return true;
+  }
+
+  void on_recovery(Connection& connection, std::uint32_t node) override {
+    if (settings().reads_rarely()) read(connection, node);
   }
 
   void finish(Connection& connection) override {
@@ -94,6 +98,14 @@ class SetWorkload final : public EventualWorkload {
     SimTime known;
     SimTime last_missed;
   };
+
+  /// A read returns every element. Rare reads return so many for each operation, however large the set is.
+  static constexpr std::int64_t kElementsReadPerOperation = 16;
+
+  bool picks_read(Connection& connection) const {
+    const std::int64_t more_adds = settings().reads_rarely() ? next_element_ / kElementsReadPerOperation : 0;
+    return pick(connection, "workload.op", 2 + static_cast<std::uint64_t>(more_adds)) == 0;
+  }
 
   RequiredField read_field() const override {
     // Go encodes an empty slice as null.

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -77,6 +78,8 @@ struct WorkloadSettings {
   bool is_minimal = false;
   /// A transaction either writes one key or reads all. Two readers then often show the order of two writes.
   bool separates_reads = false;
+  /// While this says so, a set is read the less often the larger it is.
+  std::function<bool()> reads_rarely = [] { return false; };
 
   bool is_replica(std::uint32_t node) const { return node + replica_count >= node_count; }
 };
@@ -87,6 +90,8 @@ class Workload {
   virtual ~Workload() = default;
   /// Performs one operation. Returns whether it succeeded.
   virtual bool perform(Connection& connection, std::uint32_t node) = 0;
+  /// The node serves a client again after a failure. A workload that reads rarely looks at what it has kept.
+  virtual void on_recovery(Connection&, std::uint32_t /*node*/) {}
   /// Makes the final reads, after all other clients have stopped.
   virtual void finish(Connection& connection) = 0;
   /// After finish(): acknowledged data that the final reads lack although the checker's model may allow that.
