@@ -33,7 +33,7 @@ install(DIRECTORY ${examples} DESTINATION share/pawl/examples)
 install(DIRECTORY sim/examples/ DESTINATION share/pawl/examples USE_SOURCE_PERMISSIONS
         PATTERN __pycache__ EXCLUDE REGEX "/sim/examples/+clients$" EXCLUDE)
 install(DIRECTORY sim/programs/clients/shipped/ DESTINATION share/pawl/examples/clients USE_SOURCE_PERMISSIONS
-        PATTERN __pycache__ EXCLUDE)
+        PATTERN __pycache__ EXCLUDE PATTERN CMakeLists.txt EXCLUDE)
 install(DIRECTORY ${deploy} DESTINATION share/pawl
         REGEX "/real/deploy/(debian|Containerfile|completion[.][a-z]+|[^/]*[.]py|[^/]*test.ya?ml)$" EXCLUDE)
 install(DIRECTORY docs DESTINATION share/doc/pawl)

@@ -38,7 +38,7 @@ install(EXPORT pawl NAMESPACE pawl:: DESTINATION lib/cmake/pawl FILE pawl-target
 set(public_headers
     sim/workload/simulate.h sim/cli/plain_program.h sim/explore/explorable.h
     checker/check.h checker/history/event_reader.h checker/model/model.h checker/search/judge.h
-    core/base/digest.h core/base/overloaded.h)
+    core/base/digest.h core/base/overloaded.h sim/programs/clients/shipped/client_loop.h sim/programs/requests/resp_item.h)
 if(PAWL_REAL)
   list(APPEND public_headers
        real/clients/cpp/block_allocator.h real/clients/cpp/observer.h real/clients/cpp/operations.h

@@ -27,7 +27,7 @@ add_sources(messages maelstrom node_channel router services setup_messages storm
 add_sources(messages host detector_reports hint)
 pawl_library(pawl_sim_workloads ${messages} LIBS pawl_sim pawl_sim_text nlohmann_json::nlohmann_json)
 
-file(GLOB embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} clients/shipped/*.py properties/*.py
+file(GLOB embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} clients/shipped/*.py clients/shipped/*.cc properties/*.py
      ../examples/applications/*.* ../examples/clusters/* ../examples/servers/*.*)
 set(embedded_source ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cc)
 add_custom_command(OUTPUT ${embedded_source} VERBATIM
@@ -38,6 +38,15 @@ add_custom_command(OUTPUT ${voidstar_source} VERBATIM
                    COMMAND ${CMAKE_COMMAND} -DLIBRARY=${voidstar} -DOUTPUT=${voidstar_source} -P host/embed_voidstar.cmake
                    DEPENDS ${voidstar} host/embed_voidstar.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 pawl_library(pawl_sim_embedded ${embedded_source} ${voidstar_source})
+
+add_subdirectory(clients/shipped)
+set(clients_source ${CMAKE_CURRENT_BINARY_DIR}/compiled_clients.cc)
+add_custom_command(OUTPUT ${clients_source} VERBATIM
+                   COMMAND ${CMAKE_COMMAND} "-DPROGRAMS=$<TARGET_FILE:http_client>;$<TARGET_FILE:redis_client>"
+                           -DOUTPUT=${clients_source} -P clients/embed_programs.cmake
+                   DEPENDS http_client redis_client clients/embed_programs.cmake WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+pawl_library(pawl_sim_compiled_clients ${clients_source})
+pawl_each_alone(pawl_sim_compiled_clients)
 
 add_sources(verdict verdict causes run_record verdict)
 pawl_library(pawl_sim_verdict ${verdict} LIBS pawl_sim pawl_sim_requests)
@@ -63,10 +72,20 @@ add_sources(rest inspection command_inspector gdb_inspector inspector)
 add_sources(rest system masking program_plan run_results system)
 add_sources(rest cli cluster_reader command command_line compose_scenario compose_servers consistency_models flags
             host_directories init_verb inspection_verbs node_directories program_inputs property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
+# Each event of a run passes through these.
+add_sources(event_loop clients client_pipe)
+add_sources(event_loop service open_calls service_watch)
+add_sources(event_loop faults fault_scheduler site_triggers)
+add_sources(event_loop run phases)
+add_sources(event_loop roles client_role host_faults operated_role request_sites role server_role service_hooks)
+add_sources(event_loop system system)
+list(REMOVE_ITEM rest ${event_loop})
+pawl_library(pawl_sim_event_loop ${event_loop} LIBS pawl_sim_programs)
+set_target_properties(pawl_sim_event_loop PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)
 pawl_library(pawl_sim_programs ${rest}
-  LIBS pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
-       pawl_sim_scenario OpenSSL::Crypto)
+  LIBS pawl_sim_event_loop pawl_sim_hosts pawl_sim_requests pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli
+       pawl_sim_compiled_clients pawl_sim_scenario OpenSSL::Crypto)
 # It instantiates the simulator's templates, which is most of the compile time.
 set_source_files_properties(system/system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-# The programs' processes take nearly all of the time.
+# What is left runs once in a run, or at a fault.
 pawl_cold_library(pawl_sim_programs)

@@ -99,7 +99,7 @@ LAYERS = {
     ),
     "sim/programs": Layer(
         pawl=("core/base", "core/unicode", "sim", "sim/linux", "checker"),
-        headers=("boost/algorithm/", "boost/beast/", "openssl/") + PROTOBUF + FMT + JSON,
+        headers=("boost/algorithm/", "boost/beast/", "boost/crc.hpp", "openssl/") + PROTOBUF + FMT + JSON,
         libraries=FMT_LIB + JSON_LIB + PROTOBUF_LIB + (r"Boost::headers", r"OpenSSL::Crypto",
                                                        r"PkgConfig::request_codecs"),
         system=True,

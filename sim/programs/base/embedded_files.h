@@ -8,7 +8,7 @@
 namespace pawl::sim::external {
 
 struct ExampleFile {
-  /// Such as "clients/shipped/redis_client.py".
+  /// Such as "clients/shipped/etcd_client.py".
   std::string_view path;
   std::string_view text;
 

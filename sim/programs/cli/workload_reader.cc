@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 
-#include "sim/base/strings.h"
 #include "sim/programs/cli/consistency_models.h"
 #include "sim/programs/clients/shipped_clients.h"
 #include "sim/scenario.pb.h"
@@ -54,14 +53,13 @@ std::string use_shipped_client(const ShippedClient& client, const proto::Driver&
   if (std::ranges::count(client.workloads, block.workload.kind->name) == 0)
     return fmt::format("the {} client has no workload {}; it has: {}", client.name, driver.workload(),
                        fmt::join(client.workloads, ", "));
-  const auto python = python_for(client);
-  if (!python) return python.error();
-  // Looking for installed packages is a third of Python's start. A user's copy may need them.
-  const bool needs_packages =
-      !client.module.empty() || !driver.files().empty() || !driver.templates().empty();
-  block.command = fmt::format("exec {}{} {}{}", shell_word(*python), needs_packages ? "" : " -S", client.file,
-                              driver.client().substr(client.name.size()));
-  block.files = client_files();
+  std::vector<std::string> own_files;
+  for (const auto* paths : {&driver.files(), &driver.templates()})
+    for (const std::string& path : *paths) own_files.push_back(path.substr(path.rfind('/') + 1));
+  auto program = program_for(client, own_files);
+  if (!program) return program.error();
+  block.command = program->command + driver.client().substr(client.name.size());
+  block.files = std::move(program->files);
   return {};
 }
 

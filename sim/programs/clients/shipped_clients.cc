@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <sstream>
 
+#include "sim/base/strings.h"
 #include "sim/programs/base/embedded_files.h"
 
 namespace pawl::sim::external {
@@ -14,9 +15,9 @@ namespace {
 
 constexpr std::string_view kClientsDirectory = "clients/shipped/";
 
-/// What follows `# NAME: ` on each line of the text that begins so.
+/// What follows `NAME: ` in each comment that is a line of its own and begins so.
 std::vector<std::string> headers_of(std::string_view text, std::string_view name) {
-  const std::string start = fmt::format("\n# {}: ", name);
+  const std::string start = fmt::format("\n{} {}: ", text.starts_with("//") ? "//" : "#", name);
   std::vector<std::string> values;
   for (std::size_t at = 0; (at = text.find(start)) != std::string_view::npos;) {
     text.remove_prefix(at + start.size());
@@ -90,12 +91,22 @@ std::expected<std::string, std::string> python_for(const ShippedClient& client) 
                                      client.module, client.remedy));
 }
 
-std::vector<CopiedFile> client_files() {
-  std::vector<CopiedFile> files;
+std::expected<ClientProgram, std::string> program_for(const ShippedClient& client,
+                                                      const std::vector<std::string>& own_files) {
+  const std::string name = client.file.substr(0, client.file.rfind('.'));
+  const std::string script = name + ".py";
+  if (client.file != script && std::ranges::count(own_files, script) == 0)
+    return ClientProgram{"exec ./" + name, {{name, std::string(compiled_client(name)), 0755}}};
+  const auto python = python_for(client);
+  if (!python) return std::unexpected(python.error());
+  // Looking for installed packages is a third of Python's start. A user's copy may need them.
+  const bool needs_packages = !client.module.empty() || !own_files.empty();
+  ClientProgram program{fmt::format("exec {}{} {}", shell_word(*python), needs_packages ? "" : " -S", script),
+                        {}};
   for (const ExampleFile& file : example_files())
-    if (file.path.starts_with(kClientsDirectory))
-      files.push_back({std::string(file.name()), std::string(file.text), 0644});
-  return files;
+    if (file.path.starts_with(kClientsDirectory) && file.path.ends_with(".py"))
+      program.files.push_back({std::string(file.name()), std::string(file.text), 0644});
+  return program;
 }
 
 }  // namespace pawl::sim::external

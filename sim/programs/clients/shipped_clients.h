@@ -1,5 +1,6 @@
 #pragma once
-// The client programs that come with pawl-sim. Each is a Python file whose header says what it can do.
+// The client programs that come with pawl-sim. Each is a file of Python or C++ whose header says what it can
+// do.
 
 #include <cstdint>
 #include <expected>
@@ -14,6 +15,7 @@ namespace pawl::sim::external {
 
 struct ShippedClient {
   std::string name;
+  /// The name of its source.
   std::string file;
   /// The first is its default.
   std::vector<std::string> workloads;
@@ -33,7 +35,17 @@ std::optional<ShippedClient> shipped_client_of(std::string_view command);
 
 /// The path of a Python that has the client's library. The error is one line that says what to install.
 std::expected<std::string, std::string> python_for(const ShippedClient& client);
-/// The files of all clients, for a driver's host.
-std::vector<CopiedFile> client_files();
+/// The bytes of the program with this name, such as redis_client; empty if there is none.
+std::string_view compiled_client(std::string_view name);
+
+struct ClientProgram {
+  /// Without its options.
+  std::string command;
+  /// For the driver's host.
+  std::vector<CopiedFile> files;
+};
+/// `own_files` are the names of the files of the driver's block, one of which may replace the client.
+std::expected<ClientProgram, std::string> program_for(const ShippedClient& client,
+                                                      const std::vector<std::string>& own_files);
 
 }  // namespace pawl::sim::external

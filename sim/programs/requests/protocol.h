@@ -7,15 +7,13 @@
 #include <memory>
 #include <string_view>
 
+#include "sim/programs/requests/other_protocol.h"
 #include "sim/programs/requests/transcript.h"
 
 namespace pawl::sim::external {
 
 /// The client is the end that has connected.
 enum class Side : std::uint8_t { Client, Server };
-
-/// The bytes do not belong to the protocol, or it has changed to another, such as TLS.
-struct OtherProtocol {};
 
 class Protocol {
  public:

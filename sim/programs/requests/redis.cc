@@ -1,54 +1,19 @@
-// RESP2 and RESP3. Debian 12's hiredis reads only the first, and several clients ask for the second.
+// The commands and replies of Redis.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <boost/algorithm/string/predicate.hpp>
-#include <charconv>
 #include <optional>
 #include <vector>
 
 #include "sim/programs/requests/payload.h"
 #include "sim/programs/requests/protocol.h"
 #include "sim/programs/requests/request_kinds.h"
+#include "sim/programs/requests/resp_item.h"
 
 namespace pawl::sim::external {
 namespace {
-
-/// A scalar, or the head of an aggregate.
-struct RespItem {
-  char type = 0;
-  std::string_view text{};
-  /// Of an aggregate: how many items follow.
-  std::optional<std::int64_t> count{};
-  /// On the wire.
-  std::size_t size = 0;
-};
-
-/// Nothing if it is not whole yet.
-std::optional<RespItem> read_resp_item(std::string_view bytes) {
-  const std::size_t line_end = bytes.find("\r\n");
-  if (!std::string_view("+-:_#,($=!*~>%").contains(bytes.front())) throw OtherProtocol{};
-  if (line_end == std::string_view::npos) return std::nullopt;
-  RespItem item{.type = bytes.front(), .text = bytes.substr(1, line_end - 1), .size = line_end + 2};
-  const bool is_string = std::string_view("$=!").contains(item.type);
-  if (item.type == '_') item.text = "nil";
-  if (!is_string && !std::string_view("*~>%").contains(item.type)) return item;
-  std::int32_t length = 0;
-  const auto [end, error] = std::from_chars(item.text.data(), item.text.data() + item.text.size(), length);
-  if (error != std::errc() || end != item.text.data() + item.text.size()) throw OtherProtocol{};
-  if (length < 0) {
-    item.text = "nil";
-  } else if (is_string) {
-    const auto size = static_cast<std::size_t>(length);
-    if (bytes.size() < item.size + size + 2) return std::nullopt;
-    item.text = bytes.substr(item.size, size);
-    item.size += size + 2;
-  } else {
-    item.count = std::int64_t{length} * (item.type == '%' ? 2 : 1);
-  }
-  return item;
-}
 
 /// Most errors are about the request. These say that the server cannot serve it.
 CallResult result_of_redis_error(std::string_view error) {

@@ -5,6 +5,7 @@ import pathlib
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
@@ -51,7 +52,8 @@ def python_client(body):
 
 
 def workloads_of(client):
-    return re.search("# Workloads: (.*)", (SHIPPED_CLIENTS / f"{client}_client.py").read_text())[1].split()
+    [source] = SHIPPED_CLIENTS.glob(f"{client}_client.*")
+    return re.search(" Workloads: (.*)", source.read_text())[1].split()
 
 
 class ClientsTest(SimTest):
@@ -165,12 +167,25 @@ class Quick(ClientsTest):
             client = client.replace("/read/{key}'", f"/rows/{{key}}' --read-json {path}")
             self.scenario(small_store("http"), client, BRIEF, code=code, says=says)
 
-    def test_a_log_must_show_each_change_once_and_in_order(self):
-        shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
-        blocks = server("redis-server"), driver("kafka", "redis", 'count: 1 interval_ms: 10 files: "redis_client.py"')
-        self.scenario(*blocks, BRIEF)
-        self.edit("redis_client.py", 'f"0-{offset}"', 'f"0-{offset + 1}"')
-        self.scenario(*blocks, BRIEF, code=1, says="not valid")
+    def test_a_file_of_the_block_replaces_a_compiled_client(self):
+        answers = """import sys\nfor _ in sys.stdin: print('{"type": "fail", "error": "my own"}', flush=True)"""
+        for name in "redis_client", "redis_client.py":
+            with self.subTest(name):
+                (self.directory / name).write_text(f"#!{sys.executable} -S\n{answers}")
+                (self.directory / name).chmod(0o755)
+                self.scenario(server("redis-server"), driver("set", "redis", f'count: 1 files: "{name}"'), BRIEF,
+                              code=2, says="the last error: my own")
+
+    def test_a_large_set_is_read_rarely_and_after_each_recovery(self):
+        (self.directory / "s.textproto").write_text("\n".join([
+            'title: "test"', server("redis-server --appendonly yes --appendfsync always"),
+            driver("set", "redis", "count: 1 interval_ms: 5 bulk_mb: 0"), "span { warmup_ms: 0 faults_ms: 3000 }",
+            "fault { kind: KILL_PROCESS aim: NOW every_ms { min: 900 max: 900 } lasts_ms { min: 20 max: 20 } }"]))
+        self.sim("replay s.textproto --history h.edn --holds 0 --quiet", says="passed|hash")
+        ends = re.findall(r":type :(ok|info|fail), :f :(\w+)", (self.directory / "h.edn").read_text())
+        self.assertLess(ends.count(("ok", "read")) * 5, ends.count(("ok", "add")))
+        recoveries = [at for at in range(1, len(ends) - 1) if ends[at - 1][0] != "ok" and ends[at][0] == "ok"]
+        self.assertEqual({"read"}, {ends[at + 1][1] for at in recoveries[:2]})
 
     def test_mistakes_in_a_driver_block_are_named(self):
         for block, says in (
@@ -256,17 +271,20 @@ class Verdicts(ClientsTest):
                               says="not (valid|linearizable|serializable)|fencing token|lost write|succeeded before"
                                    "|final polls")
 
-    def test_the_lock_workload_notices_two_holders(self):
-        shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
-        self.edit("redis_client.py", "'nx', ", "")
-        self.scenario(server("redis-server"), driver("lock", "redis", 'files: "redis_client.py"'), SHORT, code=1,
-                      says="the lock has two holders")
-
-    def test_a_damaged_value_is_noticed(self):
-        shutil.copy(SHIPPED_CLIENTS / "redis_client.py", self.directory)
-        self.edit("redis_client.py", '"SET", self.register(key), value)', '"SET", self.register(key), value[:9])')
-        self.scenario(server("redis-server"), driver("register", "redis", 'files: "redis_client.py"'), SHORT, code=1,
-                      says="never written")
+    def test_the_mistakes_of_a_changed_client_are_noticed(self):
+        rows = (("lock", "'nx', ", "", "the lock has two holders"),
+                ("register", 'own_register(), field("value")}', 'own_register(), field("value").substr(0, 9)}',
+                 "never written"),
+                ("kafka", '"0-" + word_of(offset)', '"(0-" + word_of(offset)', "not valid"))
+        shutil.copy(SHIPPED_CLIENTS / "redis_client.cc", self.directory)
+        for _, right, wrong, _ in rows:
+            self.edit("redis_client.cc", right, wrong)
+        subprocess.run(["c++", "-std=c++23", "-I", HERE.parents[2], "redis_client.cc", "-o", "redis_client"],
+                       cwd=self.directory, check=True)
+        for workload, _, _, says in rows:
+            with self.subTest(workload):
+                self.scenario(server("redis-server"), driver(workload, "redis", 'files: "redis_client"'), SHORT, code=1,
+                              says=says)
 
     def test_bulk_data_makes_redis_rewrite_its_log(self):
         self.scenario(server("redis-server --appendonly yes"), driver("set", "redis", "bulk_mb: 70"),

@@ -16,6 +16,7 @@ READY_SCENARIOS = [path for folder in ("servers", "clusters", "applications")
                    for path in sorted(EXAMPLES.glob(f"{folder}/*.textproto"))]
 SHIPPED_CLIENTS = HERE.parents[2] / "sim/programs/clients/shipped"
 SIM = os.path.abspath(sys.argv[1])
+COMPILED_CLIENTS = pathlib.Path(SIM).parents[1] / "clients"
 PYTHON = [sys.executable, "-S"]
 NODE = [*PYTHON, str(HERE / "node.py")]
 

@@ -70,7 +70,10 @@ class Watches:
 
 
 def new_parser(description: str, port: int) -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(description=description)
+    # Looking for translations, and for the width of a terminal, would load several more modules at each start.
+    vars(argparse)["_"] = lambda text: text
+    parser = argparse.ArgumentParser(description=description,
+                                     formatter_class=lambda prog: argparse.HelpFormatter(prog, width=120))
     parser.add_argument("--port", type=int, default=port)
     return parser
 

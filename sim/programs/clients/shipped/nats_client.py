@@ -3,12 +3,16 @@
 # Workloads: set kafka
 # Port: 4222
 
+from __future__ import annotations
+
 import base64
 import json
 import socket
-from typing import Any
 
-from client_loop import SERVERS, Client, new_parser, serve
+from client_loop import SERVERS, TYPE_CHECKING, Client, new_parser, serve
+
+if TYPE_CHECKING:
+    from typing import Any
 
 MAX_REPLICAS = 5
 NO_MESSAGE_FOUND = 10037
