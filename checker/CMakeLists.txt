@@ -32,9 +32,10 @@ add_subdirectory(own)
 add_subdirectory(page)
 add_subdirectory(knossos)
 
+pawl_library(pawl_cgroup cli/cgroup.cc LIBS pawl_fmt)
 pawl_library(pawl_checker_cli
-  cli/arguments.cc cli/both_orders.cc cli/brief.cc cli/brought_model.cc cli/cgroup.cc cli/complain.cc cli/extras.cc cli/junit.cc cli/levels.cc cli/limits.cc cli/live.cc cli/long_transactions.cc cli/memory_limit.cc cli/option_words.cc cli/progress.cc cli/report.cc cli/tallies.cc cli/version.cc
-  LIBS pawl_checker pawl_checker_own pawl_checker_page pawl_checker_knossos)
+  cli/arguments.cc cli/both_orders.cc cli/brief.cc cli/brought_model.cc cli/complain.cc cli/extras.cc cli/junit.cc cli/levels.cc cli/limits.cc cli/live.cc cli/long_transactions.cc cli/memory_limit.cc cli/option_words.cc cli/progress.cc cli/report.cc cli/tallies.cc cli/version.cc
+  LIBS pawl_cgroup pawl_checker pawl_checker_own pawl_checker_page pawl_checker_knossos)
 pawl_knows_version(cli/version.cc)
 # CLI11 is slow to compile, so edits to the other files leave this one alone.
 set_source_files_properties(cli/arguments.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

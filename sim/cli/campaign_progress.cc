@@ -30,6 +30,12 @@ void CampaignProgress::clear() {
   bar_.clear();
 }
 
+void CampaignProgress::tell(const std::string& news) {
+  const std::scoped_lock lock(mutex_);
+  bar_.clear();
+  fmt::print(stderr, "  {}\n", news);
+}
+
 void CampaignProgress::repeat(const std::stop_token& stop) {
   constexpr std::chrono::seconds kTick{1};
   std::chrono::seconds next_line = kFirstLineAfter;

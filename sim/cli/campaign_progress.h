@@ -20,6 +20,8 @@ class CampaignProgress {
   /// These two are as in ProgressBar.
   void show(std::uint64_t done, const std::string& words);
   void clear();
+  /// Prints a line at once. May be called on any thread.
+  void tell(const std::string& news);
 
  private:
   void repeat(const std::stop_token& stop);

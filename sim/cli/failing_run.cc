@@ -29,7 +29,7 @@ std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
        .about = "read the failing run's choices from this file",
        .place = &run.invocation.choices},
       oracles_off_option(run.invocation.oracles_off, subject),
-      jobs_option(run.jobs),
+      jobs_option(run.jobs, run.isolation),
   };
   add_evidence(options, run.evidence);
   add_isolation(options, run.isolation);

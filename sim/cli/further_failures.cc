@@ -1,72 +1,90 @@
 #include "sim/cli/further_failures.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <functional>
-#include <iterator>
+#include <memory>
 #include <utility>
 
-#include "sim/oracle/builtin.h"
 #include "sim/oracle/property_counts.h"
-#include "sim/run/determinism.h"
 
 namespace pawl::sim {
 namespace {
 
-/// A program could make up a new name for each failure.
-constexpr std::size_t kAttemptsMax = 32;
+RunResult with_only(RunResult result, Violation violation) {
+  result.set_violations({std::move(violation)});
+  result.unknown.clear();
+  result.floors.clear();
+  return result;
+}
 
-bool is_new_failure(const SeedAttempt& attempt) {
-  return attempt.result.violation && !attempt.result.violation->is_known;
+/// `make` gets the first run, and `runner` the others.
+Runner with_first_run(Runner make, const Runner& runner) {
+  return
+      [make = std::move(make), runner, is_first = std::make_shared<bool>(true)](const RunSettings& settings) {
+        return std::exchange(*is_first, false) ? make(settings) : runner(settings);
+      };
 }
 
 }  // namespace
 
-RunResult result_of_seed(const std::vector<SeedAttempt>& attempts) {
-  if (is_nondeterministic(attempts.front().result)) return attempts.front().result;
-  const auto failure = std::ranges::find_if(attempts, is_new_failure);
-  RunResult result = failure == attempts.end() ? attempts.back().result : failure->result;
-  if (failure == attempts.end()) result.violation.reset();
-  // A run that the simulator had to kill has none.
-  const auto has_properties = [](const SeedAttempt& each) {
-    return std::ranges::any_of(each.result.counts, &Count::is_of_property);
-  };
-  const auto last = std::find_if(attempts.rbegin(), attempts.rend(), has_properties);
-  if (last == attempts.rend()) return result;
-  std::erase_if(result.counts, std::mem_fn(&Count::is_of_property));
-  std::ranges::copy_if(last->result.counts, std::back_inserter(result.counts), &Count::is_of_property);
+std::vector<SeedFailure> failures_of(const RunResult& result, const std::string& oracles_off) {
+  std::vector<SeedFailure> failures;
+  std::string off = oracles_off;
+  for (const Violation& violation : result.violations()) {
+    failures.push_back({with_only(result, violation), off});
+    if (!off.empty()) off += ',';
+    off += property_oracle(violation.property);
+  }
+  return failures;
+}
+
+RunResult result_of_seed(RunResult result) {
+  std::vector<Violation> violations = result.violations();
+  const auto failure = std::ranges::find(violations, false, &Violation::is_known);
+  if (failure != violations.end()) return with_only(std::move(result), std::move(*failure));
+  result.set_violations({});
   return result;
 }
 
-RunnerSource FurtherFailures::search(RunnerSource source) {
-  return [this, source = std::move(source)]() -> Runner {
-    return [this, runner = source()](RunSettings settings) {
-      RunResult result = runner(settings);
-      if (!result.violation) return result;
-      std::vector<SeedAttempt> attempts{{std::move(result), settings.oracles_off}};
-      while (attempts.size() < kAttemptsMax) {
-        const std::optional<Violation>& last = attempts.back().result.violation;
-        if (!last || !last->hides_others) break;
-        std::string off = attempts.back().oracles_off;
-        off += (off.empty() ? "" : ",") + property_oracle(last->property);
-        // The first run of the seed is repeated, and the evidence repeats this one.
-        settings.oracles_off = fmt::format("{},{}", off, kDeterminismRule.name);
-        attempts.push_back({runner(settings), std::move(off)});
-      }
-      result = result_of_seed(attempts);
-      const std::scoped_lock lock(mutex_);
-      attempts_[result.seed] = std::move(attempts);
-      return result;
+Runner SharedRun::keeping(const Runner& runner) {
+  const auto make = [this, runner](const RunSettings& asked) {
+    RunSettings settings = asked;
+    settings.trace = [&](const std::string& line) {
+      lines_.push_back(line);
+      if (asked.trace) asked.trace(line);
     };
+    settings.progress = [&](const RunProgress& progress) {
+      steps_.push_back({progress, lines_.size()});
+      if (asked.progress) asked.progress(progress);
+    };
+    result_ = runner(settings);
+    if (asked.record != nullptr) choices_ = *asked.record;
+    if (asked.story != nullptr) story_ = *asked.story;
+    return result_.violation ? with_only(result_, result_.violations().back()) : result_;
   };
+  return with_first_run(make, runner);
 }
 
-std::vector<SeedAttempt> FurtherFailures::take(RunResult result, const std::string& oracles_off) {
-  const std::scoped_lock lock(mutex_);
-  auto attempts = attempts_.extract(result.seed);
-  if (attempts) return std::move(attempts.mapped());
-  return {{std::move(result), oracles_off}};
+Runner SharedRun::up_to(std::size_t violation, const Runner& runner) const {
+  const std::vector<Violation> violations = result_.violations();
+  // The kept run may have been interrupted.
+  if (violation >= violations.size()) return runner;
+  const auto make = [this, last = violations[violation]](const RunSettings& settings) {
+    std::size_t line = 0;
+    const auto tell_lines = [&](std::size_t count) {
+      for (; line < count && settings.trace; ++line) settings.trace(lines_[line]);
+    };
+    std::uint64_t events = 0;
+    for (const Step& step : steps_) {
+      tell_lines(step.line_count);
+      if (step.progress.stage == RunProgress::Stage::Event && ++events > last.step) break;
+      if (settings.progress) settings.progress(step.progress);
+    }
+    if (events <= last.step) tell_lines(lines_.size());
+    if (settings.record != nullptr) *settings.record = choices_;
+    if (settings.story != nullptr) *settings.story = story_;
+    return with_only(result_, last);
+  };
+  return with_first_run(make, runner);
 }
 
 }  // namespace pawl::sim

@@ -1,10 +1,8 @@
 #pragma once
-// A run ends at its first violation. So that one broken property hides no other, its seed runs again with
-// that property disabled.
+// So that one broken property hides no other, a run of a campaign goes on with that property disabled. Each
+// of its violations is then reported as the run that ends at it.
 
 #include <cstdint>
-#include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
@@ -12,27 +10,42 @@
 
 namespace pawl::sim {
 
-/// One of the runs of a seed.
-struct SeedAttempt {
+/// A program could make up a new name for each failure.
+inline constexpr std::uint32_t kPassedViolationsMax = 31;
+
+struct SeedFailure {
+  /// It has only one violation.
   RunResult result;
+  /// These make it the first violation of its seed.
   std::string oracles_off;
 };
 
-/// What the campaign counts for the seed: its first violation that is no known failure, or else its last
-/// run. It has the properties of the last run.
-RunResult result_of_seed(const std::vector<SeedAttempt>& attempts);
+/// `oracles_off` are those of the run.
+std::vector<SeedFailure> failures_of(const RunResult& result, const std::string& oracles_off);
 
-class FurtherFailures {
+/// What the campaign counts for the seed: its first violation that is no known failure, or else none.
+RunResult result_of_seed(RunResult result);
+
+/// Lets the evidence of all failures of a seed come from one run.
+class SharedRun {
  public:
-  /// Its runners return result_of_seed().
-  RunnerSource search(RunnerSource source);
-  /// The runs behind one of those results.
-  std::vector<SeedAttempt> take(RunResult result, const std::string& oracles_off);
+  /// The first run of the returned runner is made with `runner`, and kept.
+  Runner keeping(const Runner& runner);
+  /// The first run of the returned runner is the kept one, up to its violation with this index.
+  Runner up_to(std::size_t violation, const Runner& runner) const;
 
  private:
-  std::mutex mutex_;
-  /// Only of seeds whose first run has a violation.
-  std::map<std::uint64_t, std::vector<SeedAttempt>> attempts_;
+  struct Step {
+    RunProgress progress;
+    /// How many lines of the trace came before it.
+    std::size_t line_count = 0;
+  };
+
+  RunResult result_;
+  std::vector<std::string> lines_;
+  std::vector<Step> steps_;
+  Recording choices_;
+  Story story_;
 };
 
 }  // namespace pawl::sim

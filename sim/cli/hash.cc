@@ -88,7 +88,7 @@ Verb hash_verb(const Subject& subject) {
       {.name = "--runs",
        .about = "number of consecutive seeds (default 1)",
        .place = Bounded<std::uint64_t>{&asked->campaign.run_count, 1, kCountMax}},
-      jobs_option(asked->campaign.job_count),
+      jobs_option(asked->campaign.job_count, asked->isolation),
       {.name = "--checkpoints",
        .about = "also print the hashes of trace, states, messages and choices every 1,000 events",
        .place = &asked->shows_checkpoints},

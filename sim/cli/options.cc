@@ -4,6 +4,7 @@
 
 #include <limits>
 
+#include "sim/cli/job_count.h"
 #include "sim/oracle/findings.h"
 
 namespace pawl::sim {
@@ -33,10 +34,13 @@ Option oracles_off_option(std::string& oracles_off, const Subject& subject) {
           }};
 }
 
-Option jobs_option(std::uint32_t& jobs) {
+Option jobs_option(std::uint32_t& jobs, const Isolation& isolation) {
   return {.name = "--jobs",
-          .about = fmt::format("number of parallel runs (default {})", jobs),
-          .place = Bounded<std::uint32_t>{&jobs, 1, 256}};
+          .about =
+              "number of parallel runs (default: the usable CPUs, with 1 GiB of memory for each; 1 with "
+              "--in-process)",
+          .place = Bounded<std::uint32_t>{&jobs, 1, kJobsMax},
+          .set_default = [&] { jobs = isolation.is_in_process ? 1 : affordable_job_count(); }};
 }
 
 void add_evidence(std::vector<Option>& options, EvidencePlace& place) {

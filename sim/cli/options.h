@@ -12,7 +12,7 @@ namespace pawl::sim {
 Option scenario_option(std::string& path);
 Option seed_option(std::uint64_t& seed, const std::string& about);
 Option oracles_off_option(std::string& oracles_off, const Subject& subject);
-Option jobs_option(std::uint32_t& jobs);
+Option jobs_option(std::uint32_t& jobs, const Isolation& isolation);
 
 /// How many runs and other things may be asked for.
 inline constexpr std::uint64_t kCountMax = 1'000'000'000;

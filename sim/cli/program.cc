@@ -94,6 +94,7 @@ ExitCode perform(const Verb& verb, CLI::App& command) {
     return kDamaged;
   }
   for (const Option& option : verb.options) {
+    if (option.set_default && command.count(option.name) == 0) option.set_default();
     if (!option.is_output) continue;
     const std::string complaint = claim_output(option.name, *std::get<std::string*>(option.place));
     if (complaint.empty()) continue;

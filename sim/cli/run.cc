@@ -30,12 +30,14 @@
 #include "sim/cli/totals.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
+#include "sim/evidence/stacks.h"
 #include "sim/oracle/property_counts.h"
 #include "sim/run/campaign_page.h"
 #include "sim/run/coverage_report.h"
 #include "sim/run/determinism.h"
 #include "sim/run/results.h"
 #include "sim/run/site_faults.h"
+#include "sim/run/system_calls.h"
 
 namespace pawl::sim {
 namespace {
@@ -112,19 +114,18 @@ CampaignSettings own_seeds(const AskedToRun& asked, const ScenarioFile& scenario
   CampaignSettings settings = asked.campaign;
   if (scenario.is_one_run) settings.run_count = 1;
   settings.first_seed += shard.index - 1;
+  settings.passed_violations_max = kPassedViolationsMax;
   settings.seed_stride = shard.count;
   settings.run_count = (settings.run_count + shard.count - shard.index) / shard.count;
   return settings;
 }
 
 /// Each kind gets evidence of its own.
-std::string kind_of_failure(const RunResult& result) {
-  return result.violation.value().oracle + ' ' + result.violation->property;
+std::string kind_of_failure(const Violation& violation) {
+  return violation.oracle + ' ' + violation.property;
 }
 
-std::uint64_t evidence_max(const RunResult& result) {
-  return result.violation.value().is_known ? 1 : kEvidenceMax;
-}
+std::uint64_t evidence_max(const Violation& violation) { return violation.is_known ? 1 : kEvidenceMax; }
 
 /// The runs of one scenario under way.
 class Campaign {
@@ -191,7 +192,7 @@ class Campaign {
     const auto is_checked = [this](std::uint64_t seed) {
       return is_sampled(seed) || (asked_.rerun_every != 0 && seed == asked_.campaign.first_seed);
     };
-    return further_.search(with_determinism_check(source, is_checked, repeats_later()));
+    return with_determinism_check(source, is_checked, repeats_later());
   }
 
   /// The failures that may leave evidence are repeated only once, by the run that makes it. The spare runner
@@ -199,21 +200,33 @@ class Campaign {
   RepeatLater repeats_later() {
     return [this](const RunResult& result, const EventLog& events) {
       const std::scoped_lock lock(mutex_);
+      bool is_put_off = false;
       // Jobs do not end in the order of their seeds.
-      if (put_off_[kind_of_failure(result)]++ >= evidence_max(result) + asked_.campaign.job_count - 1)
-        return false;
+      for (const Violation& each : result.violations())
+        is_put_off |= put_off_[kind_of_failure(each)]++ < evidence_max(each) + asked_.campaign.job_count - 1;
+      if (!is_put_off) return false;
       unrepeated_[result.seed] = events;
+      if (result.has_new_violation() && result.figure(kSystemCallsFigure) > 0)
+        bar_->tell(fmt::format("{} {} has failed; it is repeated before its verdict",
+                               asked_.each_site.is_wanted ? "run" : "seed", result.seed));
       return true;
     };
   }
 
-  void run_seeds(const RunnerSource& source, const CampaignSettings& settings) {
+  void run_seeds(const RunnerSource& source, CampaignSettings settings) {
     bar_.emplace(Extent{settings.run_count, time_});
     bar_->show(0, progress_words(report_.sum));
-    run_campaign(with_sampled_seeds(source), settings, [&](const RunResult& result) {
-      account(result, result.seed, {});
-      bar_->show(report_.sum.runs, progress_words(report_.sum));
-    });
+    // The failure that has stopped the jobs may vanish when it is repeated.
+    for (bool was_stopped = true; was_stopped && report_.sum.violations == 0;) {
+      const CampaignSum made =
+          run_campaign(with_sampled_seeds(source), settings, [&](const RunResult& result) {
+            account(result, result.seed, {});
+            bar_->show(report_.sum.runs, progress_words(report_.sum));
+          });
+      settings.first_seed += made.runs * settings.seed_stride;
+      settings.run_count -= made.runs;
+      was_stopped = settings.run_count > 0 && !settings.is_over();
+    }
   }
 
   /// Every shard takes every seed, and a share of its first faults.
@@ -229,11 +242,13 @@ class Campaign {
       first.oracles_off = settings.oracles_off;
       first.at_site = kNoSiteFault;
       first.lists_sites = true;
+      first.passed_violations_max = kPassedViolationsMax;
       bar_.emplace(Extent{1, std::nullopt});
       bar_->show(0, fmt::format("seed {}: listing its sites", first.seed));
-      const RunResult listing = (shard.index == 1 ? with_sampled_seeds(source) : source)()(first);
+      RunResult listing = (shard.index == 1 ? with_sampled_seeds(source) : source)()(first);
       if (shard.index == 1) account(listing, first.seed, first.at_site);
       bar_->clear();
+      listing = result_of_seed(std::move(listing));
       if (listing.violation || !listing.unknown.empty()) {
         fmt::print(asked_.out, "seed {} does not pass without a fault at a site, so none is struck\n",
                    first.seed);
@@ -277,11 +292,12 @@ class Campaign {
     bar_.emplace(Extent{settings.run_count, std::nullopt});
     std::uint64_t done = 0;
     const auto is_checked = [this](std::uint64_t number) { return is_sampled(number); };
-    run_campaign(further_.search(with_determinism_check(numbered, is_checked, repeats_later())), settings,
+    run_campaign(with_determinism_check(numbered, is_checked, repeats_later()), settings,
                  [&](const RunResult& result) {
                    const std::string& at_site = round.runs[result.seed - 1];
                    account(result, place.seed, at_site);
-                   if (!result.violation && result.unknown.empty()) plan.add_new_sites(at_site, result.sites);
+                   if (!result.has_new_violation() && result.unknown.empty())
+                     plan.add_new_sites(at_site, result.sites);
                    bar_->show(++done, progress_words(report_.sum));
                  });
     bar_->clear();
@@ -291,17 +307,15 @@ class Campaign {
   using Evidence = std::optional<std::expected<void, std::string>>;
 
   /// With faults at sites, the seed in `result` is only the number of the run.
-  void account(const RunResult& result, std::uint64_t seed, const std::string& at_site) {
-    std::vector<SeedAttempt> attempts = further_.take(result, asked_.campaign.oracles_off);
-    for (SeedAttempt& attempt : attempts) attempt.result.seed = seed;
-    Evidence evidence = repeat_if_put_off(attempts.front().result, result.seed, at_site);
-    if (is_nondeterministic(attempts.front().result)) attempts.resize(1);
-    report_.sum.add(result_of_seed(attempts));
-    for (const SeedAttempt& attempt : attempts)
-      if (attempt.result.violation || (!result.violation && !is_good(attempt.result)))
-        take(attempt, at_site, std::exchange(evidence, std::nullopt));
-    if (!attempts.front().result.violation && !result.was_interrupted && !seed_to_report_)
-      seed_to_report_ = seed;
+  void account(RunResult result, std::uint64_t seed, const std::string& at_site) {
+    const std::uint64_t number = std::exchange(result.seed, seed);
+    std::map<std::size_t, Evidence> evidence = repeat_if_put_off(result, number, at_site);
+    const RunResult whole = result_of_seed(result);
+    report_.sum.add(whole);
+    const std::vector<SeedFailure> failures = failures_of(result, asked_.campaign.oracles_off);
+    for (std::size_t i = 0; i < failures.size(); ++i) take(failures[i], at_site, evidence[i]);
+    if (!whole.violation && !is_good(whole)) take({whole, asked_.campaign.oracles_off}, at_site, {});
+    if (!result.violation && !result.was_interrupted && !seed_to_report_) seed_to_report_ = seed;
   }
 
   RunSettings settings_of_seed(std::uint64_t seed) const {
@@ -311,44 +325,75 @@ class Campaign {
     return settings;
   }
 
-  Evidence repeat_if_put_off(RunResult& result, std::uint64_t number, const std::string& at_site) {
+  /// Of the run that ends at this failure.
+  RunSettings settings_of(const SeedFailure& failure) const {
+    RunSettings settings = settings_of_seed(failure.result.seed);
+    settings.oracles_off = failure.oracles_off;
+    settings.lessons = failure.result.lessons;
+    return settings;
+  }
+
+  BadRun bad_run_of(const SeedFailure& failure, const std::string& at_site) const {
+    const RunResult& result = failure.result;
+    return {.seed = result.seed,
+            .violation = result.violation,
+            .unknown = result.unknown,
+            .thin = below(result.floors),
+            .evidence = {},
+            .at_site = at_site,
+            .oracles_off = failure.oracles_off == asked_.campaign.oracles_off ? "" : failure.oracles_off};
+  }
+
+  /// Returns the evidence that the repeat has made, by the index of the violation.
+  std::map<std::size_t, Evidence> repeat_if_put_off(RunResult& result, std::uint64_t number,
+                                                    const std::string& at_site) {
     std::unique_lock lock(mutex_);
     const auto events = unrepeated_.extract(number);
     lock.unlock();
-    if (!events) return std::nullopt;
-    const Invocation invocation = invocation_of(
-        {.seed = result.seed, .violation = {}, .unknown = {}, .thin = {}, .evidence = {}, .at_site = at_site},
-        report_.invocation);
-    const bool leaves_evidence =
-        !asked_.evidence.is_unwanted && kept_[kind_of_failure(result)] < evidence_max(result);
-    const EvidencePlace place = place_of(invocation, result.seed, {asked_.evidence.folder, !leaves_evidence});
-    const RunSettings settings = settings_of_seed(result.seed);
-    Evidence evidence;
-    repeat_failure(result, events.mapped(), with_site_faults(scenario_, at_site).runs(), settings,
-                   [&](const Runner& runner) {
-                     if (leaves_evidence)
-                       evidence = write_evidence(runner, settings, invocation, place.folder, {});
-                   });
-    // This removes only an empty folder.
-    if (leaves_evidence && !evidence) rmdir(place.folder.c_str());
+    std::map<std::size_t, Evidence> evidence;
+    if (!events) return evidence;
+    RunSettings settings = settings_of_seed(result.seed);
+    settings.passed_violations_max = kPassedViolationsMax;
+    std::vector<std::string> folders;
+    const auto write_all = [&](const Runner& runner, const RunSettings& whole) {
+      const std::vector<SeedFailure> failures = failures_of(result, asked_.campaign.oracles_off);
+      SharedRun shared;
+      bool has_cores = false;
+      // The run of the last failure holds those of the others, but not their own core files. It is also the
+      // repeat, so a failure before it gets its evidence later if the last one gets none.
+      for (std::size_t i = failures.size(); i-- > 0;) {
+        const Violation& violation = failures[i].result.violation.value();
+        const bool is_first = i + 1 == failures.size();
+        if (asked_.evidence.is_unwanted || kept_[kind_of_failure(violation)] >= evidence_max(violation)) {
+          if (is_first) return;
+          continue;
+        }
+        const Invocation invocation = invocation_of(bad_run_of(failures[i], at_site), report_.invocation);
+        Runner own = is_first && i > 0 ? shared.keeping(runner) : runner;
+        if (!is_first && !has_cores) own = shared.up_to(i, runner);
+        folders.push_back(place_of(invocation, result.seed, asked_.evidence).folder);
+        evidence[i] =
+            write_evidence(own, is_first ? whole : settings_of(failures[i]), invocation, folders.back(), {});
+        if (!evidence[i].value()) return;
+        has_cores = has_cores || has_core_files(folders.back());
+      }
+    };
+    repeat_failure(result, events.mapped(), with_site_faults(scenario_, at_site).runs(), settings, write_all);
+    // This removes only the empty ones.
+    for (const std::string& folder : folders) rmdir(folder.c_str());
     return evidence;
   }
 
   /// Keeps a bad run: its failure stays though the campaign goes on.
-  void take(const SeedAttempt& attempt, const std::string& at_site, const Evidence& evidence) {
-    const RunResult& result = attempt.result;
-    BadRun bad{.seed = result.seed,
-               .violation = result.violation,
-               .unknown = result.unknown,
-               .thin = below(result.floors),
-               .evidence = {},
-               .at_site = at_site,
-               .oracles_off = attempt.oracles_off == asked_.campaign.oracles_off ? "" : attempt.oracles_off};
+  void take(const SeedFailure& failure, const std::string& at_site, const Evidence& evidence) {
+    const RunResult& result = failure.result;
+    BadRun bad = bad_run_of(failure, at_site);
     const Invocation invocation = invocation_of(bad, report_.invocation);
     const ScenarioFile scenario = with_site_faults(scenario_, at_site);
     bar_->clear();
     // A violation of its own kind is told though others filled the terminal.
-    const bool is_kept = result.violation && kept_[kind_of_failure(result)]++ < evidence_max(result);
+    const bool is_kept =
+        result.violation && kept_[kind_of_failure(*result.violation)]++ < evidence_max(*result.violation);
     if (bad.is_known() && !is_kept) return;
     const bool is_examined = is_kept && !is_nondeterministic(result);
     const EvidencePlace place = place_of(
@@ -358,13 +403,12 @@ class Campaign {
     else
       ++untold_;
     if (is_examined) {
-      RunSettings settings = settings_of_seed(result.seed);
-      settings.oracles_off = attempt.oracles_off;
-      bad.evidence = evidence ? tell_evidence(asked_.out, *evidence, place)
-                              : leave_evidence(asked_.out, scenario.runs(), settings, invocation, place, {});
+      bad.evidence =
+          evidence ? tell_evidence(asked_.out, *evidence, place)
+                   : leave_evidence(asked_.out, scenario.runs(), settings_of(failure), invocation, place, {});
     }
-    if (is_examined && asked_.minimizes && !bad.is_known() && kept_[kind_of_failure(result)] == 1 &&
-        !is_interrupted()) {
+    if (is_examined && asked_.minimizes && !bad.is_known() &&
+        kept_[kind_of_failure(*result.violation)] == 1 && !is_interrupted()) {
       FailingRun failing;
       failing.invocation = invocation;
       failing.seed = result.seed;
@@ -388,7 +432,6 @@ class Campaign {
   std::uint64_t others_ = 0;
   std::uint64_t untold_ = 0;
   std::optional<std::uint64_t> seed_to_report_;
-  FurtherFailures further_;
   /// By kind_of_failure().
   std::map<std::string, std::uint64_t> kept_;
   /// Guards the two below.
@@ -570,7 +613,7 @@ Verb run_verb(const Subject& subject, const std::string& program) {
        .about = "start no more runs after this many wall-clock seconds, shared among all scenarios, and "
                 "interrupt those that do not end soon after",
        .place = Bounded<double, std::optional<double>>{&asked->seconds, kSecondsMin, kSecondsMax}},
-      jobs_option(asked->campaign.job_count),
+      jobs_option(asked->campaign.job_count, asked->isolation),
       {.name = "--shard",
        .about = "I/N: run only the I-th of N shares of the seeds, counting from 0 or 1; combine the results "
                 "with merge",

@@ -25,7 +25,8 @@ RunnerSource with_run_limit(RunnerSource source,
     return [runner = source(), deadline, slowest](RunSettings settings) {
       const WallClock::time_point begin = WallClock::now();
       std::optional<WallClock::time_point> signal_seen;
-      settings.should_stop = [&] {
+      settings.should_stop = [&, outer = std::move(settings.should_stop)] {
+        if (outer && outer()) return true;
         const WallClock::time_point now = WallClock::now();
         if (is_interrupted() && !signal_seen) signal_seen = now;
         if (signal_seen && now - *signal_seen >= kGraceAfterSignal) return true;

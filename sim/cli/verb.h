@@ -40,6 +40,8 @@ struct Option {
   std::string needs{};
   /// Its value is the name of a file that the verb writes.
   bool is_output = false;
+  /// Sets a default that depends on other options or on the machine. It is called if the option is left out.
+  std::function<void()> set_default{};
 };
 
 struct Verb {

@@ -38,6 +38,8 @@ bool write_stack(const fs::path& core) {
 
 }  // namespace
 
+bool has_core_files(const fs::path& directory) { return !core_files_in(directory).empty(); }
+
 void remove_core_files(const fs::path& directory) {
   std::error_code ignored;
   for (const fs::path& core : core_files_in(directory))

@@ -7,6 +7,7 @@
 
 namespace pawl::sim {
 
+bool has_core_files(const std::filesystem::path& directory);
 /// Removes those of an earlier run.
 void remove_core_files(const std::filesystem::path& directory);
 /// Writes NAME.stack for each core file, if gdb is installed. Returns lines that tell how to open them.

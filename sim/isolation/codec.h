@@ -28,6 +28,8 @@ struct RunRequest {
     bool wants_history = false;
     bool wants_story = false;
     bool wants_sites = false;
+    bool is_failure_repeated = false;
+    std::uint32_t passed_violations_max = 0;
   };
   Scalars scalars;
   std::string oracles_off;
@@ -37,10 +39,11 @@ struct RunRequest {
   std::string at_site;
   /// See second_attempt.h.
   std::vector<std::string> remedies;
+  std::string lessons;
 };
 
 /// A worker's output is a series of records, each preceded by its type.
-enum class Record : std::uint8_t { Progress, TraceLine, Checkpoint, Choice, Result };
+enum class Record : std::uint8_t { Progress, TraceLine, Checkpoint, Choice, PassedViolation, Result };
 
 // The structured binding stops compiling when a struct gains a member that is not listed.
 #define PAWL_SIM_MEMBERS(Type, ...)                                              \
@@ -48,14 +51,16 @@ enum class Record : std::uint8_t { Progress, TraceLine, Checkpoint, Choice, Resu
     auto& [__VA_ARGS__] = value;                                                 \
     return std::tie(__VA_ARGS__);                                                \
   }
-PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host, at_site, remedies)
+PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host, at_site, remedies,
+                 lessons)
 PAWL_SIM_MEMBERS(ChoiceList, rule, streams, hushed)
 PAWL_SIM_MEMBERS(ChoiceList::Place, label, number)
 PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)
 PAWL_SIM_MEMBERS(Choice, label, number, chosen, count, quiet)
 PAWL_SIM_MEMBERS(RunResult, seed, violation, unknown, floors, events, simulated, hash, figures, mark_counts,
                  strikes, recovery, edn, checker_model, fit, checker_init, host_names, is_unsupported,
-                 was_interrupted, performance, sites, kills_by_site, secrets, counts)
+                 was_interrupted, performance, sites, kills_by_site, secrets, counts, later_violations,
+                 lessons, is_provisional)
 PAWL_SIM_MEMBERS(FaultSite, id, kind, visits, needs_space, is_end, is_spared, text, functions)
 PAWL_SIM_MEMBERS(Performance, operations, answers, messages, latencies, stable_latency)
 PAWL_SIM_MEMBERS(Latencies, counts)

@@ -151,6 +151,14 @@ class WorkerPool {
     const Worker::Outcome outcome = submit(worker, settings);
     isolation::RunOutput output = isolation::decode_output(outcome.output, settings);
     if (output.result) return std::move(*output.result);
+    RunResult result = result_of_death(worker, settings, outcome, output);
+    result.add_earlier_violations(std::move(output.passed_violations));
+    return result;
+  }
+
+ private:
+  RunResult result_of_death(Worker& worker, const RunSettings& settings, const Worker::Outcome& outcome,
+                            const isolation::RunOutput& output) {
     if (outcome.was_stopped) return interrupted_result(settings.seed, output.events, output.last.at);
     if (lacked_memory(outcome)) {
       RunResult result = empty_result(settings.seed);
@@ -184,7 +192,6 @@ class WorkerPool {
     return result;
   }
 
- private:
   Worker::Outcome submit(Worker& worker, const RunSettings& settings) {
     const bool is_of_seed = settings.choices == nullptr && !settings.branch;
     std::vector<std::string> remedies;

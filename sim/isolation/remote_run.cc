@@ -45,6 +45,8 @@ void read_record(Decoder& in, const RunSettings& settings, RunOutput& output) {
   } else if (type == Record::Choice && settings.record != nullptr) {
     std::vector<Choice>& stream = (*settings.record)[in.next<std::string>()];
     stream.push_back(in.next<Choice>());
+  } else if (type == Record::PassedViolation) {
+    output.passed_violations.push_back(in.next<Violation>());
   } else if (type == Record::Result) {
     read_result(in, settings, output);
   } else {
@@ -67,13 +69,16 @@ std::string encode_request(const RunSettings& settings, const std::vector<std::s
                   .wants_recording = settings.record != nullptr,
                   .wants_history = settings.keep_history,
                   .wants_story = settings.story != nullptr,
-                  .wants_sites = settings.lists_sites},
+                  .wants_sites = settings.lists_sites,
+                  .is_failure_repeated = settings.is_failure_repeated,
+                  .passed_violations_max = settings.passed_violations_max},
       .oracles_off = settings.oracles_off,
       .choices = settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt,
       .core_directory = settings.core_directory,
       .core_host = settings.core_host,
       .at_site = settings.at_site,
-      .remedies = remedies};
+      .remedies = remedies,
+      .lessons = settings.lessons};
   std::string bytes;
   encode(bytes, request);
   return bytes;
@@ -81,7 +86,7 @@ std::string encode_request(const RunSettings& settings, const std::vector<std::s
 
 void execute_request(const Runner& runner, std::string_view request, SharedLog& output,
                      Heartbeat& heartbeat) {
-  const auto [asked, oracles_off, choices, core_directory, core_host, at_site, remedies] =
+  const auto [asked, oracles_off, choices, core_directory, core_host, at_site, remedies, lessons] =
       Decoder(request).next<RunRequest>();
   g_remedies = remedies;
   g_output = &output;
@@ -94,6 +99,9 @@ void execute_request(const Runner& runner, std::string_view request, SharedLog& 
   settings.core_host = core_host;
   settings.at_site = at_site;
   settings.lists_sites = asked.wants_sites;
+  settings.is_failure_repeated = asked.is_failure_repeated;
+  settings.passed_violations_max = asked.passed_violations_max;
+  settings.lessons = lessons;
   settings.branch = asked.branch;
   settings.events_max = asked.events_max;
   settings.stop_before_event = asked.stop_before_event;
@@ -151,6 +159,11 @@ void note_remedy(std::string_view word) {
 }
 
 std::vector<std::string> remedies() { return isolation::g_remedies; }
+
+void report_passed_violation(const Violation& violation) {
+  if (isolation::g_output != nullptr)
+    isolation::write_record(*isolation::g_output, isolation::Record::PassedViolation, violation);
+}
 
 bool can_discard_reported_run() { return isolation::g_output != nullptr; }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sim/isolation/worker.h"
 #include "sim/run/run.h"
@@ -21,6 +22,7 @@ struct RunOutput {
   /// How far the run got.
   std::uint64_t events = 0;
   RunProgress last;
+  std::vector<Violation> passed_violations;
 };
 
 /// Delivers the output to the callbacks and pointers of `settings`.

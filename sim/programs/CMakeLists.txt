@@ -57,7 +57,7 @@ add_sources(hosts host antithesis container_root gap_list host host_machine host
             running_command templates thread_choices)
 pawl_library(pawl_sim_hosts ${hosts} LIBS pawl_sim_verdict pawl_sim_workloads pawl_sim_embedded pawl_sim_disk pawl_sim_net pawl_supervisor)
 
-add_sources(rest host disk_cache file_copies preparation real_inputs)
+add_sources(rest host cpu_pin disk_cache file_copies preparation real_inputs)
 add_sources(rest containers compose_file container_setup image_archives image_files image_store shared_mounts
             test_templates unprotected_data volume_files)
 add_sources(rest clients client_pipe shipped_clients)
@@ -69,7 +69,7 @@ add_sources(rest run member_stops phases test_composer)
 add_sources(rest roles client_role command_role host_faults node_role operated_role properties_role request_sites role server_role
             service_hooks test_commands tool_role traffic workload_run)
 add_sources(rest inspection command_inspector gdb_inspector inspector)
-add_sources(rest system masking program_plan run_results system)
+add_sources(rest system lessons masking program_plan run_results system)
 add_sources(rest cli cluster_reader command command_line compose_scenario compose_servers consistency_models flags
             host_directories init_verb inspection_verbs node_directories program_inputs property_reader scenario server_guess shared_fields start_time test_verb workload_reader)
 # Each event of a run passes through these.

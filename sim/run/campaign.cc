@@ -1,5 +1,6 @@
 #include "sim/run/campaign.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <map>
 #include <mutex>
@@ -18,17 +19,22 @@ class Desk {
   /// The next seed to run; false: there is none.
   bool take_seed(std::uint64_t& seed) {
     const std::scoped_lock lock(mutex_);
-    if (!is_stopped_ && settings_.is_over()) {
-      is_stopped_ = true;
+    if (taken_ < wanted_ && settings_.is_over()) {
+      wanted_ = taken_;
       changed_.notify_one();
     }
-    if (is_stopped_ || taken_ == settings_.run_count) return false;
+    if (taken_ >= wanted_) return false;
     seed = settings_.first_seed + taken_++ * settings_.seed_stride;
     return true;
   }
+  bool is_abandoned(std::uint64_t seed) {
+    const std::scoped_lock lock(mutex_);
+    return index_of(seed) >= wanted_;
+  }
   void put(RunResult&& result) {
     const std::scoped_lock lock(mutex_);
-    if (result.violation && settings_.stops_at_violation) is_stopped_ = true;
+    if (settings_.stops_at_violation && result.has_new_violation())
+      wanted_ = std::min(wanted_, index_of(result.seed) + 1);
     results_.emplace(result.seed, std::move(result));
     changed_.notify_one();
   }
@@ -36,15 +42,17 @@ class Desk {
   bool next(RunResult& result) {
     std::unique_lock lock(mutex_);
     const std::uint64_t seed = settings_.first_seed + given_ * settings_.seed_stride;
-    changed_.wait(lock, [&] { return results_.contains(seed) || given_ == last(); });
-    if (given_ == last()) return false;
+    changed_.wait(lock, [&] { return results_.contains(seed) || given_ == wanted_; });
+    if (given_ == wanted_) return false;
     ++given_;
     result = std::move(results_.extract(seed).mapped());
     return true;
   }
 
  private:
-  std::uint64_t last() const { return is_stopped_ ? taken_ : settings_.run_count; }
+  std::uint64_t index_of(std::uint64_t seed) const {
+    return (seed - settings_.first_seed) / settings_.seed_stride;
+  }
 
   CampaignSettings settings_;
   std::mutex mutex_;
@@ -52,20 +60,26 @@ class Desk {
   std::map<std::uint64_t, RunResult> results_;
   std::uint64_t taken_ = 0;
   std::uint64_t given_ = 0;
-  bool is_stopped_ = false;
+  /// How many of the seeds count.
+  std::uint64_t wanted_ = settings_.run_count;
 };
 
-RunResult run_once(const Runner& runner, const CampaignSettings& settings, std::uint64_t seed) {
+RunSettings settings_of_run(const CampaignSettings& settings, std::uint64_t seed) {
   RunSettings run;
   run.seed = seed;
   run.oracles_off = settings.oracles_off;
   run.trace = settings.trace;
-  return runner(run);
+  run.passed_violations_max = settings.passed_violations_max;
+  return run;
 }
 
 void work(const RunnerSource& source, const CampaignSettings& settings, Desk& desk) {
   const Runner runner = source();
-  for (std::uint64_t seed = 0; desk.take_seed(seed);) desk.put(run_once(runner, settings, seed));
+  for (std::uint64_t seed = 0; desk.take_seed(seed);) {
+    RunSettings run = settings_of_run(settings, seed);
+    if (settings.stops_at_violation) run.should_stop = [&] { return desk.is_abandoned(seed); };
+    desk.put(runner(run));
+  }
 }
 
 }  // namespace
@@ -100,19 +114,20 @@ CampaignSum run_campaign(const RunnerSource& source, const CampaignSettings& set
     sum.add(result);
     take(result);
   };
-  if (settings.job_count <= 1) {
+  const std::uint64_t job_count = std::min<std::uint64_t>(settings.job_count, settings.run_count);
+  if (job_count <= 1) {
     const Runner runner = source();
     for (std::uint64_t i = 0; i < settings.run_count && !settings.is_over(); ++i) {
-      const RunResult result = run_once(runner, settings, settings.first_seed + i * settings.seed_stride);
+      const RunResult result =
+          runner(settings_of_run(settings, settings.first_seed + i * settings.seed_stride));
       account(result);
-      if (result.violation && settings.stops_at_violation) break;
+      if (settings.stops_at_violation && result.has_new_violation()) break;
     }
     return sum;
   }
   Desk desk(settings);
   std::vector<std::jthread> workers;
-  for (std::uint32_t i = 0; i < settings.job_count; ++i)
-    workers.emplace_back([&] { work(source, settings, desk); });
+  for (std::uint64_t i = 0; i < job_count; ++i) workers.emplace_back([&] { work(source, settings, desk); });
   for (RunResult result; desk.next(result);) account(result);
   return sum;
 }

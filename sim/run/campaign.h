@@ -18,7 +18,7 @@ struct CampaignSettings {
   std::uint64_t run_count = 1;
   std::uint32_t job_count = 1;
   std::string oracles_off;
-  /// Begin no more runs after the first violation.
+  /// The lowest seed with a new violation is the last. The runs of later seeds are abandoned.
   bool stops_at_violation = false;
   /// Asked before every run, on any thread: whether to begin no more.
   std::function<bool()> is_over = [] { return false; };
@@ -26,6 +26,8 @@ struct CampaignSettings {
   std::uint64_t seed_stride = 1;
   /// As in RunSettings. Called on any thread.
   Trace::Sink trace{};
+  /// As in RunSettings.
+  std::uint32_t passed_violations_max = 0;
 };
 
 /// What the runs came to, all together.

@@ -39,6 +39,7 @@ RunSettings without_outputs(RunSettings settings) {
 }
 
 bool have_same_verdict(const RunResult& a, const RunResult& b) {
+  if (a.is_provisional && !b.violation) return false;
   // The checker's deadline may pass in only one of the runs.
   if (!a.unknown.empty() || !b.unknown.empty()) return true;
   if (a.violation && b.violation) return a.violation->oracle == b.violation->oracle;
@@ -116,10 +117,21 @@ void blame_determinism(RunResult& first, Violation difference, const Runner& run
                        const RunSettings& settings) {
   if (first.figure(kSystemCallsFigure) > 0)
     difference.detail += first_differing_call(difference.step, runner, without_outputs(settings));
-  first.violation = std::move(difference);
+  first.set_violations({std::move(difference)});
+  first.is_provisional = false;
   first.unknown.clear();
   first.floors.clear();
   first.counts.clear();
+}
+
+/// A repeat ends at the last violation, although the first run has gone on.
+LoggedRun part_that_is_repeated(LoggedRun first, const LoggedRun& second) {
+  const std::vector<Violation> own = first.result.violations();
+  const std::vector<Violation> again = second.result.violations();
+  if (!std::ranges::equal(own, again, {}, &Violation::step, &Violation::step)) return first;
+  first.events.resize(std::min(first.events.size(), second.events.size()));
+  first.result.hash = second.result.hash;
+  return first;
 }
 
 }  // namespace
@@ -132,42 +144,58 @@ RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std:
       Findings oracles;
       oracles.switch_off(settings.oracles_off);
       if (!oracles.is_enabled(kDeterminismRule.name)) return runner(settings);
-      LoggedRun first = run_logged(runner, settings);
+      RunSettings own = settings;
+      own.is_failure_repeated = repeats_later != nullptr;
+      LoggedRun first = run_logged(runner, own);
       RunResult& result = first.result;
-      if (result.was_interrupted || (!result.violation && !is_sampled(settings.seed)))
+      if (result.was_interrupted) return std::move(result);
+      if (!result.violation) {
+        if (!is_sampled(settings.seed)) return std::move(result);
+        if (auto difference = first_difference(first, run_logged(runner, without_outputs(settings))))
+          blame_determinism(result, *std::move(difference), runner, settings);
         return std::move(result);
-      const auto is_put_off = [&] {
-        return result.violation && repeats_later && repeats_later(result, first.events);
-      };
+      }
+      const auto is_put_off = [&] { return repeats_later && repeats_later(result, first.events); };
       // Only a system inside the worker can leave static variables to its next run there.
       const bool is_external = result.figure(kSystemCallsFigure) > 0;
       if (is_external && is_put_off()) return std::move(result);
-      if (auto difference = first_difference(first, run_logged(runner, without_outputs(settings))))
-        blame_determinism(result, *std::move(difference), runner, settings);
-      else if (!is_external)
-        is_put_off();
+      repeat_failure(result, first.events, runner, settings, {});
+      if (!is_external && result.violation && !is_nondeterministic(result)) is_put_off();
       return std::move(result);
     };
   };
 }
 
-void repeat_failure(RunResult& first, const EventLog& events, const Runner& runner,
-                    const RunSettings& settings, const std::function<void(const Runner&)>& use) {
+void repeat_failure(RunResult& first, const EventLog& events, const Runner& runner, RunSettings settings,
+                    const RepeatUse& use) {
   struct Differs {
     Violation difference;
+    LoggedRun second;
   };
+  settings.lessons = first.lessons;
+  const bool went_on = settings.passed_violations_max > 0 && first.violations().back().hides_others;
+  if (went_on) settings.passed_violations_max = static_cast<std::uint32_t>(first.later_violations.size());
   bool has_repeated = false;
   const Runner comparing = [&](const RunSettings& again) {
     if (std::exchange(has_repeated, true)) return runner(again);
     LoggedRun second = run_logged(runner, again);
-    if (auto difference = first_difference({first, events}, second)) throw Differs{*std::move(difference)};
+    LoggedRun expected{first, events};
+    if (went_on) expected = part_that_is_repeated(std::move(expected), second);
+    if (auto difference = first_difference(expected, second))
+      throw Differs{*std::move(difference), std::move(second)};
+    if (std::exchange(first.is_provisional, false) && second.result.violation)
+      first.set_violations(second.result.violations());
     return std::move(second.result);
   };
   try {
-    use(comparing);
+    if (use) use(comparing, settings);
     if (!has_repeated) comparing(without_outputs(settings));
   } catch (Differs& differs) {
-    blame_determinism(first, std::move(differs.difference), runner, settings);
+    if (!first.is_provisional)
+      return blame_determinism(first, std::move(differs.difference), runner, settings);
+    // Only the second run counts, so that is the one which must repeat.
+    first = std::move(differs.second.result);
+    if (first.violation) repeat_failure(first, differs.second.events, runner, std::move(settings), use);
   }
 }
 

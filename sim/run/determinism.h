@@ -16,6 +16,8 @@ using EventLog = std::vector<RunProgress>;
 /// May be called on any thread.
 using RepeatLater = std::function<bool(const RunResult& result, const EventLog& events)>;
 
+using RepeatUse = std::function<void(const Runner&, const RunSettings&)>;
+
 /// Wraps `source` so that every failing run, and every run whose seed `is_sampled`, is repeated. A run that
 /// differs becomes a violation of `deterministic` at the first differing event.
 RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std::uint64_t seed)> is_sampled,
@@ -23,9 +25,10 @@ RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std:
 
 /// Repeats the failing run `first` with `runner`, and turns it into that violation if the two differ. `use`
 /// may make the repeat serve another purpose too: its first run with the runner that it gets must be the
-/// whole run of `settings`. If that differs, `use` is left by an exception.
-void repeat_failure(RunResult& first, const EventLog& events, const Runner& runner,
-                    const RunSettings& settings, const std::function<void(const Runner&)>& use);
+/// whole run of the settings that it gets. If that differs, `use` is left by an exception, and may be called
+/// again. A provisional failure is replaced by what the repeat shows, which may be no violation.
+void repeat_failure(RunResult& first, const EventLog& events, const Runner& runner, RunSettings settings,
+                    const RepeatUse& use);
 
 bool is_nondeterministic(const RunResult& result);
 

@@ -3,6 +3,7 @@
 #include <cxxabi.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 #include <typeinfo>
@@ -26,6 +27,29 @@ std::uint64_t RunResult::figure(std::string_view name) const {
   for (const Figure& it : figures)
     if (it.name == name) return it.value;
   return 0;
+}
+
+std::vector<Violation> RunResult::violations() const {
+  std::vector<Violation> all = later_violations;
+  if (violation) all.insert(all.begin(), *violation);
+  return all;
+}
+
+void RunResult::set_violations(std::vector<Violation> all) {
+  violation.reset();
+  later_violations = std::move(all);
+  if (later_violations.empty()) return;
+  violation = std::move(later_violations.front());
+  later_violations.erase(later_violations.begin());
+}
+
+void RunResult::add_earlier_violations(std::vector<Violation> earlier) {
+  for (Violation& each : violations()) earlier.push_back(std::move(each));
+  set_violations(std::move(earlier));
+}
+
+bool RunResult::has_new_violation() const {
+  return violation && (!violation->is_known || !std::ranges::all_of(later_violations, &Violation::is_known));
 }
 
 void take_over_checks() {

@@ -83,6 +83,12 @@ struct RunSettings {
   std::string at_site{};
   /// The result lists the sites. Those of the disk need at_site.
   bool lists_sites = false;
+  /// The run goes on after so many violations that would hide others, with their properties disabled.
+  std::uint32_t passed_violations_max = 0;
+  /// The caller repeats the run if it fails, so the failure may be provisional.
+  bool is_failure_repeated = false;
+  /// RunResult::lessons of the run that this one repeats.
+  std::string lessons{};
 };
 
 struct RunResult {
@@ -126,7 +132,20 @@ struct RunResult {
   std::vector<std::string> secrets{};
   /// What the campaign adds up.
   std::vector<Count> counts{};
+  /// Those after `violation`, if the run has gone on. The rest of the result is then about the whole run.
+  std::vector<Violation> later_violations{};
+  /// What a failing run has learnt that saves its repeats an attempt. Only the system can read it.
+  std::string lessons{};
+  /// The violations count only once a repeat with those lessons has them too, which also says more of them.
+  bool is_provisional = false;
 
+  /// All of them, the earliest first.
+  std::vector<Violation> violations() const;
+  void set_violations(std::vector<Violation> all);
+  /// Puts these before the others.
+  void add_earlier_violations(std::vector<Violation> earlier);
+  /// Whether one of them is no known failure.
+  bool has_new_violation() const;
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;
 };

@@ -166,7 +166,8 @@ class Determinism(SimulatorTest):
     def test_every_failure_is_repeated(self):
         for bug in ("fails_once", "fails_later"):
             self.scenario(bug)
-            output = self.sim(1, "run s.textproto --runs 5 --rerun-every 0 --stop")
+            # These bugs count the runs of one worker.
+            output = self.sim(1, "run s.textproto --runs 5 --rerun-every 0 --stop --jobs 1")
             self.assertRegex(output, "not deterministic.*first run: check.*second run: no violation")
 
 

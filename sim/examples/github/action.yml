@@ -55,7 +55,7 @@ runs:
       run: |
         read -ra options <<<"$OPTIONS"
         status=0
-        pawl-sim run "$SCENARIO" --seed "$((ROUND * RUNS))" --runs "$RUNS" --shard "$SHARD" --jobs "$(nproc)" \
+        pawl-sim run "$SCENARIO" --seed "$((ROUND * RUNS))" --runs "$RUNS" --shard "$SHARD" \
           --json "shard-${SHARD%/*}.json" --junit "shard-${SHARD%/*}.xml" "${options[@]}" || status=$?
         # Exit codes 1 and 2 are verdicts. With several shards, `pawl-sim merge` gives the verdict for all together.
         [ "$status" -gt 2 ] || [ "${SHARD#*/}" = 1 ] || status=0

@@ -28,7 +28,7 @@ jobs:
         run: |
           read -ra node <<<"$NODE"
           pawl-sim run --workload "$WORKLOAD" --nemesis all --seed "$((ROUND * RUNS))" --runs "$RUNS" \
-            --shard "$SHARD/4" --jobs "$(nproc)" --json "shard-$SHARD.json" -- "${node[@]}" || [ $? -le 2 ]
+            --shard "$SHARD/4" --json "shard-$SHARD.json" -- "${node[@]}" || [ $? -le 2 ]
       - name: Keep the results, and each failure's timeline, trace and replay command
         if: always()
         uses: actions/upload-artifact@v4

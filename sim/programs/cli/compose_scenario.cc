@@ -166,23 +166,26 @@ std::string first_driver(const std::vector<TriedService>& all) {
   if (std::ranges::any_of(all, &TriedService::has_test_commands))
     return "# The test templates in the images drive the services.\n";
   if (std::string driver = workload_driver(all); !driver.empty()) return driver;
-  std::vector<std::string> urls;
+  std::vector<std::string> commands;
   for (const TriedService& each : all) {
     const auto port = std::ranges::find_if(each.service.ports, [](const ComposeService::PublishedPort& it) {
       return it.is_tcp && is_http_port(it.inside);
     });
-    if (port != each.service.ports.end()) urls.push_back(fmt::format("http://localhost:{}/", port->outside));
+    // curl counts through the range, and does not send what follows the `#`.
+    if (port != each.service.ports.end())
+      commands.push_back(fmt::format(
+          "curl -s -m 2 --rate 5/s -H 'Connection: close' 'localhost:{}/#[1-999999999]'", port->outside));
   }
-  if (urls.empty())
+  if (commands.empty())
     return "# No service publishes a port for HTTP, so the services must bring their own load. Otherwise "
            "add:\n"
            "# driver { command: \"./load\" files: \"load\" endless: true }\n";
   return fmt::format(
       "# This finds only crashes and failed recoveries. Replace it with your own requests or tests, and "
       "state\n"
-      "# what must hold as properties.\n"
-      "driver {{ command: \"while :; do curl -s -m 2 {} > /dev/null; sleep 0.2; done\" endless: true }}\n",
-      fmt::join(urls, " "));
+      "# what must hold as properties. `--rate` needs curl 7.84.\n"
+      "driver {{ command: \"exec > /dev/null; {}\" endless: true }}\n",
+      fmt::join(commands, " & "));
 }
 
 std::string volume_blocks(const std::vector<TriedService>& all) {

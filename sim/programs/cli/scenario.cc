@@ -163,6 +163,8 @@ std::expected<ScenarioFile, std::string> read_external_scenario(const std::strin
   auto disks = prepare_disks(*cluster);
   if (!disks) return refuse(disks.error());
   cluster->first_disks = std::move(*disks);
+  if (cluster->mix.synced_percent + cluster->mix.calm_percent > 0)
+    cluster->started_disks = start_services_once(*cluster);
   Flags for_replay = flags;
   for_replay.wants_coverage = false;
   if (cluster->images != message->recorded_images()) for_replay.recorded_images = cluster->images;

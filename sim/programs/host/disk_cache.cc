@@ -49,9 +49,9 @@ Json description_of_machine() {
 
 Json description_of_container(const Container& container) {
   const ContainerSettings& settings = container.settings;
-  Json description{container.image->digest,  container.environment,    container.script_directory,
-                   container.names.hostname, settings.is_read_only,    settings.user.users,
-                   settings.user.groups,     settings.user.more_groups};
+  Json description{container.image->digest,  container.environment,     container.script_directory,
+                   container.names.hostname, settings.is_read_only,     settings.user.users,
+                   settings.user.groups,     settings.user.more_groups, container.directory};
   for (const ContainerMount& mount : settings.mounts)
     description.push_back({mount.place, mount.kind, mount.is_read_only});
   for (const auto& [resource, limit] : settings.limits)
@@ -59,12 +59,12 @@ Json description_of_container(const Container& container) {
   return description;
 }
 
-Digest cache_key(const HostSet& cluster, std::uint32_t index) {
+Digest cache_key(const HostSet& cluster, std::uint32_t index, const std::string& work) {
   const HostSetup& host = cluster.hosts[index];
   Json key{description_of_machine(),
            index,
            host.index,
-           host.prepare,
+           work,
            host.prepare_time.ns,
            host.environment,
            host.peers.has_value(),
@@ -172,10 +172,11 @@ std::filesystem::path cache_directory() {
   return home != nullptr && *home == '/' ? std::filesystem::path(home) / ".cache/pawl-sim" : "";
 }
 
-CachedDisk::CachedDisk(const HostSet& cluster, std::uint32_t index) : path_(cache_directory()) {
+CachedDisk::CachedDisk(const HostSet& cluster, std::uint32_t index, const std::string& work)
+    : path_(cache_directory()) {
   if (path_.empty()) return;
   remove_abandoned_directories(path_);
-  const Digest key = cache_key(cluster, index);
+  const Digest key = cache_key(cluster, index, work);
   path_ /= fmt::format("{}{:016x}{:016x}", kCachedDiskPrefix, key.high, key.low);
 }
 

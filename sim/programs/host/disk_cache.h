@@ -1,11 +1,12 @@
 #pragma once
-// Keeps the disk that a `prepare` command has left from one invocation to the next. A disk is used only for
-// the same command on the same host, and only while every real file that the command has looked at is
-// unchanged.
+// Keeps the disk that a `prepare` command or a first start has left from one invocation to the next. A disk
+// is used only for the same command on the same host, and only while every real file that the command has
+// looked at is unchanged.
 
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <string>
 
 #include "sim/linux/disk/disk_image.h"
 #include "sim/programs/host/host_setup.h"
@@ -19,8 +20,8 @@ std::filesystem::path cache_directory();
 /// One place in the cache. A cache that cannot be read or written only costs time, so nothing here fails.
 class CachedDisk {
  public:
-  /// For the host with this index.
-  CachedDisk(const HostSet& cluster, std::uint32_t index);
+  /// For the host with this index. `work` says what is done there to make the disk.
+  CachedDisk(const HostSet& cluster, std::uint32_t index, const std::string& work);
 
   /// Its blocks stay in the cache's file, so all workers share them.
   std::optional<DiskImage> load() const;

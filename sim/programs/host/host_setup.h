@@ -178,6 +178,8 @@ struct HostSet {
   std::filesystem::path scratch;
   /// In the order of `hosts`.
   std::vector<DiskImage> first_disks;
+  /// By the index of a host. See start_services_once().
+  std::map<std::size_t, DiskImage> started_disks{};
 };
 
 }  // namespace pawl::sim::external

@@ -49,7 +49,9 @@ class LoneCommand {
   /// Such as "exited with status 1"; empty while it runs.
   const std::string& end() const { return end_; }
   bool has_succeeded() const { return !end_.empty() && exit_code_ == 0; }
+  int exit_code() const { return exit_code_; }
   bool has_printed() const { return has_printed_; }
+  bool has_called_others() const { return has_called_others_; }
   const ContainerFiles& container_files() const { return container_root_->files(); }
   const HostRecord& record() const { return record_; }
 
@@ -58,8 +60,9 @@ class LoneCommand {
     machine_.set_time(kUptime.ns + elapsed_.ns, wall_begin_ + elapsed_.ns, SimTime{});
     const std::optional<RunningCommand::Output> output = machine_.run(HostMachine::kMain);
     machine_.exchange();
-    machine_.network().take_segments();
+    has_called_others_ |= !machine_.network().take_segments().empty();
     write_at_once();
+    stepped_at_ = elapsed_;
     elapsed_.ns = std::max(elapsed_.ns + kShortestStep.ns, machine_.wake_at() - kUptime.ns);
     if (!output) return;
     for (const std::string& line : output->log) record_.add_recent(line);
@@ -67,6 +70,18 @@ class LoneCommand {
     has_printed_ = has_printed_ || !output->process.standard_output.empty();
     end_ = output->process.end;
     exit_code_ = output->process.exit_code;
+  }
+
+  /// Sends the stop signal at once, however long the command has meant to wait.
+  void terminate() {
+    elapsed_ = stepped_at_ + kShortestStep;
+    machine_.command(HostMachine::kMain)->terminate(kUptime.ns + elapsed_.ns);
+  }
+
+  /// Makes all that the command has written durable.
+  void sync() {
+    machine_.directory().sync(std::nullopt);
+    write_at_once();
   }
 
   void write_at_once() {
@@ -93,10 +108,12 @@ class LoneCommand {
   HostMachine machine_;
   std::int64_t wall_begin_;
   Duration elapsed_{};
+  Duration stepped_at_{};
   HostRecord record_;
   std::string end_;
   int exit_code_ = 0;
   bool has_printed_ = false;
+  bool has_called_others_ = false;
 };
 
 DiskImage run_preparation(const HostSet& cluster, std::uint32_t index, InputRecorder& recorder) {
@@ -108,21 +125,77 @@ DiskImage run_preparation(const HostSet& cluster, std::uint32_t index, InputReco
     while (command.end().empty() && command.elapsed() < limit) command.step();
     if (command.end().empty()) command.fail(fmt::format("did not end within {} s", limit.ns / seconds(1).ns));
     if (!command.has_succeeded()) command.fail(command.end());
-    command.machine().directory().sync(std::nullopt);
-    command.write_at_once();
+    command.sync();
   }
   image.applied_changes.clear();
   return image;
 }
 
-DiskImage prepare_disk(const HostSet& cluster, std::uint32_t index) {
-  const CachedDisk cached(cluster, index);
-  if (std::optional<DiskImage> image = cached.load()) return *std::move(image);
+/// An entry point may first run a server for its own use, so this waits long for further ports.
+std::set<std::uint16_t> await_ports(LoneCommand& command) {
+  std::set<std::uint16_t> ports;
+  for (Duration until = kTrialTime; command.end().empty() && command.elapsed() < until;) {
+    const Duration now = command.elapsed();
+    command.step();
+    if (auto open = command.machine().network().listening_ports(); command.end().empty() && open != ports) {
+      ports = std::move(open);
+      until = std::min(kTrialTime, now + kHealthyRunTime);
+    }
+  }
+  return ports;
+}
+
+/// The disk is empty unless the service has listened, has kept to itself, and has ended at its stop signal.
+DiskImage run_first_start(const HostSet& cluster, std::uint32_t index, InputRecorder& recorder) {
   const HostSetup& host = cluster.hosts[index];
+  DiskImage image;
+  {
+    LoneCommand command(cluster, index, image, kPreparationTime);
+    command.machine().start(HostMachine::kMain, host.command, {.count = 1, .paths = &recorder});
+    if (await_ports(command).empty() || !command.end().empty() || command.has_called_others()) return {};
+    command.terminate();
+    const Duration deadline = command.elapsed() + std::min(host.container->stop_time, kTrialTime);
+    while (command.end().empty() && command.elapsed() < deadline) command.step();
+    // A JVM reports the signal although it has shut down in order.
+    const bool has_handled_signal =
+        command.exit_code() == 128 + host.container->stop_signal && command.end().starts_with("exited");
+    if (!command.has_succeeded() && !has_handled_signal) return {};
+    command.sync();
+  }
+  image.applied_changes.clear();
+  return image;
+}
+
+bool may_start_once(const HostSet& cluster, std::uint32_t index) {
+  const HostSetup& host = cluster.hosts[index];
+  if (host.service.name.empty() || host.service.is_one_shot || !host.prepare.empty() || !host.after.empty() ||
+      !host.after_start.empty())
+    return false;
+  const auto waits = [&](const HostSetup& other) {
+    return std::ranges::count(other.after, index) + std::ranges::count(other.after_start, index) > 0;
+  };
+  const auto is_volume = [](const ContainerMount& mount) {
+    return mount.kind == ContainerMount::Kind::Disk && !mount.is_read_only && !mount.is_file;
+  };
+  // The disk would not have what it writes to a shared directory.
+  const auto is_shared = [](const ContainerMount& mount) {
+    return mount.kind == ContainerMount::Kind::Shared && !mount.is_read_only;
+  };
+  const std::vector<ContainerMount>& mounts = host.container->settings.mounts;
+  return std::ranges::any_of(cluster.hosts, waits) && std::ranges::any_of(mounts, is_volume) &&
+         std::ranges::none_of(mounts, is_shared);
+}
+
+using DiskMaker = DiskImage (*)(const HostSet&, std::uint32_t, InputRecorder&);
+
+/// `work` says what `make` does.
+DiskImage cached_disk(const HostSet& cluster, std::uint32_t index, const std::string& work, DiskMaker make) {
+  const CachedDisk cached(cluster, index, work);
+  if (std::optional<DiskImage> image = cached.load()) return *std::move(image);
   if (isatty(STDERR_FILENO) == 1)
-    fmt::print(stderr, "preparing {}: {}\n", host.name, excerpt(host.prepare, 80));
+    fmt::print(stderr, "preparing {}: {}\n", cluster.hosts[index].name, excerpt(work, 80));
   InputRecorder recorder(std::filesystem::canonical(cluster.scratch));
-  DiskImage image = run_preparation(cluster, index, recorder);
+  DiskImage image = make(cluster, index, recorder);
   if (recorder.has_fresh_input()) return image;
   cached.store(image, recorder.inputs());
   // Each start of a program forks a worker, which costs less if the blocks are not in its own memory.
@@ -164,21 +237,12 @@ ServerTrial try_server(const HostSet& cluster) {
   return trial;
 }
 
-/// An entry point may first run a server for its own use, so this waits longer for further ports.
 ContainerTrial try_container(const HostSet& cluster) {
   DiskImage image;
   LoneCommand command(cluster, 0, image, {});
   command.machine().start(HostMachine::kMain, cluster.hosts.front().command, {1});
-  std::set<std::uint16_t> ports;
-  for (Duration until = kTrialTime; command.end().empty() && command.elapsed() < until;) {
-    const Duration now = command.elapsed();
-    command.step();
-    if (auto open = command.machine().network().listening_ports(); command.end().empty() && open != ports) {
-      ports = std::move(open);
-      until = std::min(kTrialTime, now + kHealthyRunTime);
-    }
-  }
-  return {ports, command.container_files()};
+  std::set<std::uint16_t> ports = await_ports(command);
+  return {std::move(ports), command.container_files()};
 }
 
 /// The supervisor keeps a helper thread for as long as its own thread lives, and workers are forked later.
@@ -202,12 +266,27 @@ std::expected<std::vector<DiskImage>, std::string> prepare_disks(const HostSet& 
   for (std::uint32_t i = 0; i < cluster.hosts.size(); ++i) {
     const HostSetup& host = cluster.hosts[i];
     if (host.prepare.empty()) continue;
-    auto image = on_own_thread([&] { return prepare_disk(cluster, i); });
+    auto image = on_own_thread([&] { return cached_disk(cluster, i, host.prepare, run_preparation); });
     if (!image)
       return std::unexpected(host.is_tool
                                  ? "setup " + image.error()
                                  : fmt::format("the prepare command of {} {}", host.name, image.error()));
     images[i] = std::move(*image);
+  }
+  return images;
+}
+
+std::map<std::size_t, DiskImage> start_services_once(const HostSet& cluster) {
+  std::map<std::size_t, DiskImage> images;
+  for (std::uint32_t i = 0; i < cluster.server_count; ++i) {
+    if (!may_start_once(cluster, i)) continue;
+    const HostSetup& host = cluster.hosts[i];
+    const std::string work =
+        fmt::format("the first start of {}, with signal {} and {} ms to stop", host.command,
+                    host.container->stop_signal, host.container->stop_time.ns / milliseconds(1).ns);
+    // The runs report whatever has gone wrong.
+    auto image = on_own_thread([&] { return cached_disk(cluster, i, work, run_first_start); });
+    if (image && !image->tree.empty()) images[i] = std::move(*image);
   }
   return images;
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,6 +16,10 @@ namespace pawl::sim::external {
 
 /// The first disk of each host, in the order of HostSet::hosts. The error says which command has failed.
 std::expected<std::vector<DiskImage>, std::string> prepare_disks(const HostSet& cluster);
+
+/// Starts and stops each Compose service that others wait for and that needs no other. Returns the disks of
+/// those that have served and stopped cleanly, by the index of their host.
+std::map<std::size_t, DiskImage> start_services_once(const HostSet& cluster);
 
 struct ServerTrial {
   std::set<std::uint16_t> ports;

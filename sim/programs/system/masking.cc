@@ -31,12 +31,14 @@ void add_known_secrets(const Cluster& cluster, Secrets& secrets) {
 
 void mask_secrets(const Secrets& secrets, RunResult& result, Story* story) {
   const auto mask = [&](std::string& text) { text = secrets.mask(text); };
-  if (std::optional<Violation>& it = result.violation) {
-    for (std::string* text : {&it->detail, &it->about, &it->advice, &it->output, &it->gaps, &it->last_fault})
+  const auto mask_violation = [&](Violation& it) {
+    for (std::string* text : {&it.detail, &it.about, &it.advice, &it.output, &it.gaps, &it.last_fault})
       mask(*text);
-    std::ranges::for_each(it->values, mask);
-    std::ranges::for_each(it->faults, mask);
-  }
+    std::ranges::for_each(it.values, mask);
+    std::ranges::for_each(it.faults, mask);
+  };
+  if (result.violation) mask_violation(*result.violation);
+  std::ranges::for_each(result.later_violations, mask_violation);
   mask(result.unknown);
   result.edn = secrets.mask_values(result.edn);
   std::ranges::for_each(result.sites, mask, &FaultSite::text);

@@ -169,6 +169,9 @@ ProgramPlan draw_plan(const RunSource& source, Stream& choices) {
       (!source.cluster.nodes || plan.knob(kSilentNodesKnob.name) == 0) &&
       choices.choose_at(kMemberStopsChoice, 0, 2, 1) == 1)
     style.member_stops = source.member_stops;
+  // No fault strikes a first start in such a run. The first seed shows whether a first start works at all.
+  if (!source.cluster.started_disks.empty() && (style.is_synced || style.kind == RunStyle::Kind::Calm))
+    plan.has_started_disks = choices.choose_at("run.has_new_volumes", 0, 2, settings.seed == 1 ? 1 : 0) == 0;
   style.needs = Needs(choices);
   let_minimiser_shorten(plan, style.needs, choices);
   if (source.cluster.nodes || (style.kind == RunStyle::Kind::Calm && source.cluster.workload))

@@ -23,6 +23,8 @@ struct ProgramPlan : PlainPlan {
   std::shared_ptr<RunParts> run{};
   /// It is null if the drivers have no workload.
   std::shared_ptr<WorkloadRun> workload{};
+  /// The hosts that have one of Cluster::started_disks begin with it.
+  bool has_started_disks = false;
   /// How many hosts have been given their first disk.
   mutable std::size_t first_disk_count = 0;
 };

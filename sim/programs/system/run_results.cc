@@ -9,8 +9,10 @@
 
 #include "sim/base/strings.h"
 #include "sim/cli/moment.h"
+#include "sim/isolation/second_attempt.h"
 #include "sim/oracle/builtin.h"
 #include "sim/programs/host/host_machine.h"
+#include "sim/programs/system/masking.h"
 #include "sim/programs/verdict/verdict.h"
 #include "sim/run/system_calls.h"
 
@@ -115,7 +117,35 @@ void add_campaign_counts(const RunParts& run, const RunSettings& settings, std::
       {Counted::UnavailableMs, "", static_cast<std::uint64_t>(in_ms(run.service.unavailable_time()))});
 }
 
+std::vector<Violation> passed_violations(const RunParts& run, std::span<const Story::Call> calls) {
+  std::vector<Violation> violations;
+  for (RunEvents events : run.record.passed()) {
+    RunRecord holds;
+    run.holds.record(run.cluster, calls, events.end.violation, holds);
+    std::ranges::copy(holds.events().faults, std::back_inserter(events.faults));
+    violations.push_back(verdict_of(events).violation.value());
+  }
+  return violations;
+}
+
 }  // namespace
+
+void pass_violations(RunParts& run, std::uint32_t count_max) {
+  if (count_max == 0) return;
+  run.record.let_pass([&run, count_max](RunEvents& events) {
+    events.known_failures = run.cluster.known_failures;
+    for (const StatedProperty& property : run.cluster.properties)
+      events.observations.push_back(
+          {Observation::Type::Required, {Obligation::Kind::Property, property.name}});
+    RunResult stopped;
+    stopped.violation = verdict_of(events).violation;
+    if (!stopped.violation || !stopped.violation->hides_others || run.record.passed().size() == count_max)
+      return false;
+    mask_secrets(run.traffic.secrets, stopped, nullptr);
+    report_passed_violation(stopped.violation.value());
+    return true;
+  });
+}
 
 void add_figures(const RunParts& run, std::span<const Story::Call> calls, std::vector<Figure>& figures) {
   const auto count_of = [&](CallEnd end) {
@@ -145,8 +175,9 @@ void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool 
   save_files(run, settings, !run.cluster.keep.empty() && (is_whole_run || stops_at_moment(settings)));
   record_obligations(run);
   if (!result.violation || run.phase() == Phase::Done) run.phases.record_gaps();
-  run.holds.record(run.cluster, plan.workload ? plan.workload->history.told() : run.traffic.history.calls(),
-                   result.violation, run.record);
+  const std::vector<Story::Call> calls =
+      plan.workload ? plan.workload->history.told() : run.traffic.history.calls();
+  run.holds.record(run.cluster, calls, result.violation, run.record);
   RunEvents events = run.record.events();
   events.known_failures = run.cluster.known_failures;
   events.end = {result.violation, result.unknown, events.end.unsupported, run.phase() == Phase::Done,
@@ -165,7 +196,9 @@ void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool 
   for (const auto& [name, count] : run.traffic.property_answers)
     result.counts.push_back({Counted::PropertyAnswers, name, count});
   result.kills_by_site = run.faults.kills_by_site();
-  if (result.violation) return;
+  const bool was_stopped = result.violation.has_value();
+  result.add_earlier_violations(passed_violations(run, calls));
+  if (was_stopped) return;
   add_campaign_counts(run, settings, result.counts);
   if (plan.workload) plan.workload->add_counts(result.counts);
 }

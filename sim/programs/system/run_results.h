@@ -17,4 +17,7 @@ bool is_history_checked(const RunParts& run);
 void complete_result(const ProgramPlan& plan, const RunSettings& settings, bool has_own_choices,
                      RunResult& result);
 
+/// Lets the run go on after so many violations that would hide others.
+void pass_violations(RunParts& run, std::uint32_t count_max);
+
 }  // namespace pawl::sim::external

@@ -17,6 +17,7 @@
 #include "sim/programs/maelstrom/services.h"
 #include "sim/programs/roles/role.h"
 #include "sim/programs/roles/workload_run.h"
+#include "sim/programs/system/lessons.h"
 #include "sim/programs/system/masking.h"
 #include "sim/programs/system/program_plan.h"
 #include "sim/programs/system/run_results.h"
@@ -153,7 +154,11 @@ struct ProgramSystem : PlainSystem<ProgramSystem> {
   static Node boot(const Boot<ProgramSystem>& boot, Choices& choices);
   /// The world asks once for each host, in their order.
   static Image first_folder(const Plan& plan) {
-    return plan.run->cluster.first_disks.at(plan.first_disk_count++);
+    const Cluster& cluster = plan.run->cluster;
+    const std::size_t host = plan.first_disk_count++;
+    const auto started = cluster.started_disks.find(host);
+    return plan.has_started_disks && started != cluster.started_disks.end() ? started->second
+                                                                            : cluster.first_disks.at(host);
   }
   static Standing standing(const Node& node);
   static Digest fingerprint(const Node& node);
@@ -416,6 +421,7 @@ RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan&
       [&](Stream& choices) {
         plan = draw_plan(source, choices);
         add_known_secrets(plan.run->cluster, plan.run->traffic.secrets);
+        pass_violations(*plan.run, settings.passed_violations_max);
         if (inspector != nullptr) inspector->begin_repeat(*plan.run);
         return plan;
       },
@@ -475,19 +481,26 @@ void start_again(const RunSettings& settings, const char* reason) {
 
 /// A program that reads its own code can see breakpoints. So a run that has set any is made again if it fails
 /// or leaves core files, with the same holds but with debug registers instead. A failure counts only if it
-/// comes back.
+/// comes back. A caller that repeats the failure anyway gets the lessons, and its repeat is that second run.
 RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, RunSettings settings,
                        RunnerState& state, Coverage* coverage) {
   const bool is_trial = settings.choices != nullptr && settings.story == nullptr && !settings.trace;
   if (settings.choices == nullptr) settings.choices = scenario.choices();
+  Lessons lessons = lessons_in(settings.lessons);
+  if (lessons.bears_member_stops) state.bears_member_stops = lessons.bears_member_stops;
+  if (lessons.ending_services) state.ending_services = lessons.ending_services;
   const auto stops =
       wants_member_stops(cluster, settings) && bears_member_stops(scenario, cluster, settings, state)
           ? RunStyle::MemberStops::Judged
           : RunStyle::MemberStops::None;
   const auto endings = [&] { return state.ending_services ? &*state.ending_services : nullptr; };
-  RunHolds::Script script;
-  std::optional<Violation> first_failure;
-  {
+  const auto with_lessons = [&](RunResult result) {
+    lessons.bears_member_stops = state.bears_member_stops;
+    lessons.ending_services = state.ending_services;
+    if (result.violation && !is_trial) result.lessons = bytes_of(lessons);
+    return result;
+  };
+  if (!lessons.script) {
     ProgramPlan first;
     RunResult result =
         perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops, endings()},
@@ -499,37 +512,41 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
       result = perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops, endings()},
                        state.stacks, first);
     }
-    const bool has_changed_code = first.run->holds.has_changed_code();
-    if (has_changed_code) script = first.run->holds.script();
+    if (first.run->holds.has_changed_code()) lessons.script = first.run->holds.script();
     if (Inspector* const inspector = Inspector::active()) {
       if (!inspector->plan_repeat(first.run->cluster, result, settings)) return result;
       first = {};
       start_again(settings, "to be inspected");
       return perform({scenario, cluster, settings, state.directories, nullptr,
-                      has_changed_code ? &script : nullptr, stops, endings()},
+                      lessons.script ? &*lessons.script : nullptr, stops, endings()},
                      state.stacks, first, inspector);
     }
-    if (!has_changed_code) return result;
-    first_failure = result.violation;
+    if (!lessons.script) return with_lessons(std::move(result));
+    for (const Violation& violation : result.violations())
+      if (lessons.failure.empty() && !violation.is_known) lessons.failure = violation.detail;
+    result.is_provisional = result.violation && settings.is_failure_repeated && !is_trial;
+    if (result.is_provisional) return with_lessons(std::move(result));
     // A search begins with a failure that counts. It needs only the evidence of the small runs that it
     // records.
-    const bool is_small = std::ranges::all_of(
-        script, [](const std::vector<Hold>& holds) { return holds.size() <= kHoldsWithEvidenceMax; });
+    const bool is_small = std::ranges::all_of(*lessons.script, [](const std::vector<Hold>& holds) {
+      return holds.size() <= kHoldsWithEvidenceMax;
+    });
     if (settings.core_directory.empty() &&
         (!result.violation || (is_trial && (settings.record == nullptr || !is_small))))
       return result;
+    first = {};
+    start_again(settings, "without breakpoints in the code");
   }
-  start_again(settings, "without breakpoints in the code");
   ProgramPlan second;
   RunResult result =
-      perform({scenario, cluster, settings, state.directories, nullptr, &script, stops, endings()},
+      perform({scenario, cluster, settings, state.directories, nullptr, &*lessons.script, stops, endings()},
               state.stacks, second);
-  if (first_failure && !first_failure->is_known && !result.violation && result.unknown.empty())
+  if (!lessons.failure.empty() && !result.violation && result.unknown.empty())
     result.unknown = single_line(fmt::format(
         "a failure vanished when the run was repeated without breakpoints in the code; if the program reads "
         "its own code, pass --holds 0 or narrow the holds with --hold-in; it was: {}",
-        first_failure->detail));
-  return result;
+        lessons.failure));
+  return with_lessons(std::move(result));
 }
 
 }  // namespace

@@ -35,5 +35,21 @@ TEST_F(Cgroup, ReadsVersionOne) {
   EXPECT_EQ(limit("5:memory:/job/step\n4:cpu,cpuacct:/other\n0::/\n"), 700U);
 }
 
+TEST_F(Cgroup, RoundsTheQuotaOfCpusUp) {
+  const auto cpus = [&](const std::string& membership) {
+    return cgroup_cpu_limit(write("cgroup", membership), folder_);
+  };
+  std::filesystem::create_directories(folder_ / "cpu/job");
+  write("cpu.max", "max 100000\n");
+  write("cpu/cpu.cfs_quota_us", "-1\n");
+  write("cpu/cpu.cfs_period_us", "100000\n");
+  EXPECT_EQ(cpus("4:cpu,cpuacct:/job\n0::/\n"), UINT64_MAX);
+  write("cpu.max", "250000 100000\n");
+  EXPECT_EQ(cpus("0::/\n"), 3U);
+  write("cpu/job/cpu.cfs_quota_us", "100000\n");
+  write("cpu/job/cpu.cfs_period_us", "50000\n");
+  EXPECT_EQ(cpus("4:cpu,cpuacct:/job\n3:cpuset:/other\n0::/\n"), 2U);
+}
+
 }  // namespace
 }  // namespace pawl::checker

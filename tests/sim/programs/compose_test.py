@@ -130,6 +130,28 @@ class Files(StackTest):
         self.assertIn(line, (self.directory / "compose.textproto").read_text())
 
 
+class Volumes(StackTest):
+    def test_a_service_that_others_wait_for_starts_on_its_used_volume(self):
+        counts = "echo >> /state/starts; echo start $(wc -l < /state/starts)"
+        stops = f"{counts}; trap 'exit 0' TERM; httpd -p 80 -h /; while :; do sleep 99 & wait; done"
+        synced = "mix { synced_percent: 100 }"
+        for name, script, dependencies, mix, seed, starts in (
+            ("a later seed", stops, ["db"], synced, 2, 2),
+            ("from the cache", stops, ["db"], synced, 4, 2),
+            ("the first seed", stops, ["db"], synced, 1, 1),
+            ("faults may strike the start", stops, ["db"], "", 2, 1),
+            ("nobody waits", stops, [], synced, 2, 1),
+            ("it ignores the signal", f"{counts}; {SERVE}", ["db"], synced, 2, 1),
+            ("it calls another", f"wget job & {stops}", ["db"], synced, 2, 1),
+        ):
+            with self.subTest(name):
+                job = shell(counts) | {"volumes": ["job:/state"], "depends_on": dependencies}
+                trace = self.compose({"db": shell(script) | {"volumes": ["db:/state"]}, "job": job}, ASKS, mix,
+                                     verb=f"replay --seed {seed}", volumes={"db": {}, "job": {}})
+                self.assertIn(f"start {starts}", self.logs(trace))
+                self.assertEqual(["start 1"], self.logs(trace, "job"))
+
+
 class Runtime(StackTest):
     def test_what_entry_points_expect(self):
         script = """echo ids $$ $PPID $(cat /proc/1/comm) $(ulimit -n) $(ls /.dockerenv) $(cat /sys/fs/cgroup/cpu.max)
@@ -234,6 +256,15 @@ class Init(StackTest):
             with self.subTest(client):
                 self.assertIn(f'client: "{client}', self.written({"db": {"ports": [f"{port}:{port}"]} | fields},
                                                                  secrets={"s": {"file": "password.txt"}}))
+
+    def test_the_load_starts_no_process_for_a_request(self):
+        self.image(Layer().add("/index.html", "page"))
+        self.written({name: shell(SERVE) | {"image": "tiny", "ports": [f"{port}:80"]}
+                      for name, port in (("a", 8080), ("b", 8081))})
+        trace = self.sim("replay compose.textproto --holds 0")
+        for host in "a", "b":
+            self.assertGreater(len(re.findall(rf"c1 -> {host}: .*GET / ", trace)), 5)
+        self.assertLess(len(re.findall(r"c1 call: execve", trace)), 4)
 
     def test_test_templates_need_no_driver(self):
         self.image(Layer().add("/opt/antithesis/test/v1/t/parallel_driver_a", "#!/bin/sh\n"))

@@ -141,5 +141,28 @@ def crowd():
     print("ended", *(f"{name}={ended.count(name)}" for name in waits))
 
 
+def children(idle_count):
+    """Short children beside processes that only wait."""
+    silent, _ = os.pipe()
+    for _ in range(int(idle_count)):
+        if os.fork() == 0:
+            select.select([silent], [], [])
+    for _ in range(100):
+        in_child(lambda: None)
+        time.sleep(0.0001)
+
+
+def turns(mapping_count):
+    """Two processes take turns through semaphores in shared memory."""
+    unused = [mmap.mmap(-1, PAGE) for _ in range(int(mapping_count))]
+    memory = mmap.mmap(-1, PAGE)
+    there, back = (ctypes.byref(ctypes.c_char.from_buffer(memory, at)) for at in (0, 64))
+    LIBC.sem_init(there, 1, 0), LIBC.sem_init(back, 1, 0)
+    is_child = os.fork() == 0
+    for _ in range(200):
+        (LIBC.sem_wait(there), LIBC.sem_post(back)) if is_child else (LIBC.sem_post(there), LIBC.sem_wait(back))
+    return unused
+
+
 if __name__ == "__main__":
     globals()[sys.argv[1]](*sys.argv[2:])

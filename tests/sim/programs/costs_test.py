@@ -4,7 +4,9 @@ Costs are counted in bytes and events, never in time.
 """
 
 import json
+import os
 import re
+import resource
 import shlex
 import subprocess
 import sys
@@ -14,7 +16,7 @@ sys.dont_write_bytecode = True
 
 from cost_programs import WAYS_TO_STORE  # noqa: E402
 from harness import HERE, PYTHON, SIM, main  # noqa: E402
-from servers_test import ServerTest, driver  # noqa: E402
+from servers_test import ServerTest, block, driver  # noqa: E402
 
 PROGRAMS = HERE / "cost_programs.py"
 CUTS = "fault { kind: CRASH aim: NOW every_ms { min: 200 max: 200 } lasts_ms { min: 10 max: 10 } }"
@@ -26,13 +28,13 @@ def server(function, prepare="true"):
 
 
 class Costs(ServerTest):
-    def moved_mib(self, flags=""):
+    def moved_mib(self, flags="", code=0):
         """What all processes of a campaign read and write with system calls."""
         self.environment.pop("PAWL_SIM_CHECK_NAMES", None)
-        script = f'"$0" run s.textproto --jobs 1 --rerun-every 0 --no-evidence {flags} >&2 && cat /proc/$$/io'
+        script = f'"$0" run s.textproto --jobs 1 --rerun-every 0 {flags} >&2; code=$?; cat /proc/$$/io; exit $code'
         done = subprocess.run(["sh", "-c", script, SIM], cwd=self.directory, env=self.environment, text=True,
                               capture_output=True)
-        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertEqual(code, done.returncode, done.stderr)
         return sum(map(int, re.findall(r"(?m)^[rw]char: (\d+)", done.stdout))) >> 20
 
     def test_neither_a_seed_nor_a_power_cut_copies_the_disk(self):
@@ -70,6 +72,50 @@ class Costs(ServerTest):
                 trace = self.replay(server("listen"), driver("import time; time.sleep(3600)", "timeout_ms: 4000000"),
                                     faults_ms=faults_ms, says="c1 exited with status 0")
                 self.assertLess(int(re.search(r", events (\d+)", trace)[1]), 2000)
+
+    def check_with(self, function):
+        command = f"{shlex.join(PYTHON)} cost_programs.py {function}"
+        self.scenario(server("listen"), driver(), f'check {{ command: "{command}" files: "{PROGRAMS}" }}', faults_ms=10)
+
+    def test_an_ending_process_stops_no_idle_one(self):
+        switches = []
+        for idle_count in 0, 40:
+            self.check_with(f"children {idle_count}")
+            before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_nvcsw
+            self.moved_mib("--runs 1")
+            switches.append(resource.getrusage(resource.RUSAGE_CHILDREN).ru_nvcsw - before)
+        self.assertLess(switches[1], switches[0] * 1.5)
+
+    def test_a_shared_futex_reads_no_list_of_mappings(self):
+        if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 11):
+            self.skipTest("needs Linux 6.11")
+        moved = []
+        for mapping_count in 0, 500:
+            self.check_with(f"turns {mapping_count}")
+            moved.append(self.moved_mib("--runs 1"))
+        self.assertLess(moved[1] - moved[0], 4)
+
+    def test_a_failing_seed_runs_twice(self):
+        # Each run reads so much that the rest does not count.
+        reads = block("check", "dd if=/dev/zero of=/dev/null bs=1M count=200 2> /dev/null; exit 1")
+        broken = [f'property {{ name: "{name}" always {{ command: "echo 7; exit 1" }} }}' for name in "PQ"]
+        for holds, properties in (0, []), (100, []), (100, broken):
+            with self.subTest(holds=holds, properties=properties):
+                self.scenario(server("listen").replace("exec ", "sleep 9999 & exec "),
+                              driver("import time; time.sleep(1)"), reads, *properties, faults_ms=1000)
+                self.assertEqual(2, self.moved_mib(f"--runs 1 --holds {holds} --out out", code=1) // 400)
+        self.assertEqual(3, len(list(self.directory.glob("out/s-1*/timeline.html"))))
+
+    def test_the_first_failure_is_the_same_with_any_number_of_jobs(self):
+        fails = "import os; n = os.urandom(1)[0]; exit(n % 2)"
+        self.scenario(server("listen"), driver(fails), faults_ms=10)
+        outputs = set()
+        for jobs in 1, 4:
+            output = self.sim(f"run s.textproto --jobs {jobs} --rerun-every 0", code=1, one_seed=False)
+            [seed] = re.findall(r"VIOLATION seed (\d+)", output)
+            self.assertIn(seed, self.failed_at_once)
+            outputs.add(re.sub(r" simulated in .*", "", output))
+        self.assertEqual(1, len(outputs), outputs)
 
     def test_every_kind_of_wait_ends_among_many_idle_threads(self):
         native = subprocess.run([*PYTHON, PROGRAMS, "crowd"], text=True, capture_output=True, check=True).stdout

@@ -217,7 +217,8 @@ class Errors(SimTest):
                 time.sleep(0.05)
 
         node = shlex.join(echo(f"open('started', 'w')\nwhile True: {str(mark)!r}"))
-        with subprocess.Popen([SIM, "run", "-w", "echo", "--step-timeout", "1000", "--", "sh", "-c", f"{node}; true"],
+        with subprocess.Popen([SIM, "run", "-w", "echo", "--step-timeout", "1000", "--jobs", "1",
+                               "--", "sh", "-c", f"{node}; true"],
                               env=self.environment, cwd=self.directory) as sim:
             try:
                 wait_until(lambda: any(self.scratch.glob("*/*/started")))

@@ -41,6 +41,9 @@ class SimTest(unittest.TestCase):
         words = shlex.split(arguments)
         if one_seed and words[0] == "run" and not {"--runs", "--seed", "--seconds"} & set(words):
             words[1:1] = "--runs", "1"
+        # Tests run side by side.
+        if words[0] in ("run", "minimize", "cause") and "--jobs" not in words:
+            words[1:1] = "--jobs", "1"
         result = subprocess.run([SIM, *words, *(["--", *command] if command else [])], text=True,
                                 cwd=self.directory, env=self.environment, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, timeout=3000, **options)
@@ -48,6 +51,9 @@ class SimTest(unittest.TestCase):
         # The lines of progress depend on the speed of the machine.
         output = re.sub(r"(?m)^  \d+ of \d+ (runs after \d+ )?s: .*\n", "", output)
         output = re.sub(r"(?m)^  \d+ % of the budget used.*\n", "", output)
+        # So does the place of the line about a failed seed.
+        self.failed_at_once = re.findall(r"(?m)^  seed (\d+) has failed; it is repeated", output)
+        output = re.sub(r"(?m)^  \w+ \d+ has failed; it is repeated.*\n", "", output)
         self.assertEqual(code, result.returncode, output[-3000:])
         self.assertRegex(output, says or ".")
         self.assertEqual([], list(self.scratch.iterdir()))

@@ -100,8 +100,8 @@ class Memory(Limits):
         self.scenario("exec " + python("open('started', 'w')\nwhile True: pass"))
         for victim in "program", "worker":
             with self.subTest(victim), subprocess.Popen(
-                    [SIM, *RUN.split(), "--step-timeout", "600"], cwd=self.directory, env=self.environment, text=True,
-                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as sim:
+                    [SIM, *RUN.split(), "--step-timeout", "600", "--jobs", "1"], cwd=self.directory,
+                    env=self.environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as sim:
                 while not any(self.scratch.glob("*/*/data/started")) and sim.poll() is None:
                     time.sleep(0.05)
                 [program] = [it for it in descendants(sim.pid) if "python" in os.readlink(f"/proc/{it}/exe")]
