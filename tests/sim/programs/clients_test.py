@@ -68,6 +68,12 @@ class ClientsTest(SimTest):
         return self.sim(f"run s.textproto --no-evidence --stop --rerun-every 0 --step-timeout 120 {flags}", code=code,
                         says=says)
 
+    def compile(self, source):
+        """As the manual says. Returns the name of the program."""
+        name = pathlib.Path(source).stem
+        subprocess.run(["c++", "-std=c++23", "-I", HERE.parents[2], source, "-o", name], cwd=self.directory, check=True)
+        return name
+
     def edit(self, name, old, new):
         text = (self.directory / name).read_text()
         self.assertIn(old, text)
@@ -247,7 +253,14 @@ class Shipped(ClientsTest):
     def test_only_a_client_that_takes_unknown_for_failed_raises_an_alarm(self):
         shutil.copy(SHIPPED_CLIENTS / "client_loop.py", self.directory)
         self.edit("client_loop.py", '"fail" if is_certain else "unknown"', '"fail"')
+        header = self.directory / SHIPPED_CLIENTS.relative_to(HERE.parents[2]) / "client_loop.h"
+        header.parent.mkdir(parents=True)
+        shutil.copy(SHIPPED_CLIENTS / header.name, header)
+        self.edit(header, 'is_certain ? "fail" : "unknown"', '"fail"')
         for client, block in self.servers().items():
+            changed = "client_loop.py"
+            if (source := SHIPPED_CLIENTS / f"{client}_client.cc").exists():
+                changed = self.compile(shutil.copy(source, self.directory))
             # Slow syncs keep the calls open. pawl's library repeats a call until its time is over.
             faults = [SHORT, "disk { sync_us { min: 10000 max: 20000 } }", RESETS]
             if client in ("pawl", "http", "nats"):
@@ -256,7 +269,7 @@ class Shipped(ClientsTest):
             fields = "interval_ms: 20 timeout_ms: 600 bulk_mb: 0"
             workload, says = ("register", "not linearizable") if client == "s3" else ("set", "not valid")
             with self.subTest(client):
-                found = self.scenario(block, driver(workload, client, fields + ' files: "client_loop.py"'), *faults,
+                found = self.scenario(block, driver(workload, client, fields + f' files: "{changed}"'), *faults,
                                       flags="--runs 10 --oracles-off deterministic", code=1, says=says)
                 seed = re.search(r"VIOLATION seed (\d+)", found)[1]
                 self.scenario(block, driver(workload, client, fields), *faults, flags=f"--seed {seed}")
@@ -279,8 +292,7 @@ class Verdicts(ClientsTest):
         shutil.copy(SHIPPED_CLIENTS / "redis_client.cc", self.directory)
         for _, right, wrong, _ in rows:
             self.edit("redis_client.cc", right, wrong)
-        subprocess.run(["c++", "-std=c++23", "-I", HERE.parents[2], "redis_client.cc", "-o", "redis_client"],
-                       cwd=self.directory, check=True)
+        self.compile("redis_client.cc")
         for workload, _, _, says in rows:
             with self.subTest(workload):
                 self.scenario(server("redis-server"), driver(workload, "redis", 'files: "redis_client"'), SHORT, code=1,
