@@ -49,7 +49,7 @@ Kernel::Kernel(const ProcessSetup& setup, ProcessDisk& disk)
       listings(setup.seed, tracer, status, paths),
       watches(ipc, disk, tracer, paths),
       proc_files(setup, threads, clock, paths, status),
-      system_files(setup, tracer, paths, proc_files, status),
+      system_files(setup, tracer, paths, proc_files, status, machine),
       local_sockets({ipc, disk, tracer, threads, waits, descriptors, paths, names}),
       sockets({tracer, threads, clock, waits, descriptors, streams, datagrams, host,
                host != nullptr ? &local_sockets : nullptr}),

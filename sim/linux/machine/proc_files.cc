@@ -175,6 +175,8 @@ std::optional<std::string> ProcFiles::machine_file(std::string_view name) const 
       {"sys/kernel/ostype", "Linux\n"},
       {"sys/kernel/pid_max", "2147483647\n"},
       {"sys/kernel/ngroups_max", "65536\n"},
+      {"sys/kernel/random/entropy_avail", "256\n"},
+      {"sys/kernel/random/poolsize", "256\n"},
       {"sys/kernel/threads-max", "32768\n"},
       {"sys/net/core/somaxconn", "4096\n"},
       {"sys/net/ipv4/ip_local_port_range", "32768\t60999\n"},

@@ -30,8 +30,13 @@ bool is_lookup(std::int64_t call) {
 }  // namespace
 
 SystemFiles::SystemFiles(const ProcessSetup& setup, Tracer& tracer, const Paths& paths, const ProcFiles& proc,
-                         FileStatus& status)
-    : tracer_(tracer), paths_(paths), proc_(proc), status_(status), is_networked_(setup.host != nullptr) {
+                         FileStatus& status, Machine& machine)
+    : tracer_(tracer),
+      paths_(paths),
+      proc_(proc),
+      status_(status),
+      machine_(machine),
+      is_networked_(setup.host != nullptr) {
   const std::string cpus = setup.cpu_count == 1 ? "0\n" : fmt::format("0-{}\n", setup.cpu_count - 1);
   for (const char* name : {"online", "possible", "present"})
     substitutes_[fmt::format("/sys/devices/system/cpu/{}", name)].content = cpus;
@@ -67,6 +72,13 @@ std::optional<std::string> SystemFiles::current_content_of(const Thread& thread,
                                                            const std::string& path) const {
   // Programs add the time of the boot to a process's start time, to tell whether a PID file is stale.
   if (path == "/proc/stat") return fmt::format("{}btime {}\n", cpu_times_, proc_.boot_time() / kSecond);
+  if (path == "/proc/sys/kernel/random/uuid") {
+    const std::uint64_t high = machine_.random_word();
+    const std::uint64_t low = machine_.random_word();
+    // The fixed bits are those of a UUID of version 4.
+    return fmt::format("{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}\n", high >> 32U, high >> 16U & 0xffffU,
+                       high & 0xfffU, 0x8000U | low >> 50U, low & 0xffff'ffff'ffffU);
+  }
   return is_networked_ ? proc_.content_of(thread, path) : std::nullopt;
 }
 

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "sim/linux/files/file_status.h"
+#include "sim/linux/machine/machine.h"
 #include "sim/linux/machine/proc_files.h"
 
 namespace pawl::sim::external {
@@ -13,7 +14,7 @@ namespace pawl::sim::external {
 class SystemFiles {
  public:
   SystemFiles(const ProcessSetup& setup, Tracer& tracer, const Paths& paths, const ProcFiles& proc,
-              FileStatus& status);
+              FileStatus& status, Machine& machine);
 
   /// Answers a call that opens or looks up one of these files. False for any other.
   bool handle(Thread& thread);
@@ -38,6 +39,7 @@ class SystemFiles {
   const Paths& paths_;
   const ProcFiles& proc_;
   FileStatus& status_;
+  Machine& machine_;
   bool is_networked_;
   std::string cpu_times_ = "cpu  0 0 0 0 0 0 0 0 0 0\n";
   std::map<std::string, Substitute> substitutes_;

@@ -65,8 +65,12 @@ std::shared_ptr<ContainerRoot> make_container_root(const HostSet& cluster, const
 }
 
 /// A container has real files in /etc.
-std::map<std::string, std::string> fixed_files_of(const HostSet& cluster, const HostSetup& host) {
-  std::map<std::string, std::string> files{{"/proc/sys/kernel/hostname", own_name(host) + '\n'}};
+std::map<std::string, std::string> fixed_files_of(const HostSet& cluster, std::uint32_t index,
+                                                  std::uint64_t life) {
+  const HostSetup& host = cluster.hosts[index];
+  std::map<std::string, std::string> files{
+      {"/proc/sys/kernel/hostname", own_name(host) + '\n'},
+      {"/proc/sys/kernel/random/boot_id", fmt::format("{:08x}-0000-4000-8000-{:012x}\n", index + 1, life)}};
   if (host.container) {
     const std::string& domain = host.container->names.domain;
     files["/proc/sys/kernel/domainname"] = (domain.empty() ? "(none)" : domain) + '\n';
@@ -147,7 +151,7 @@ HostMachine::HostMachine(const HostSet& cluster, std::uint32_t index, std::uint6
             .network = network_,
             .ipc = ipc_,
             .mounts = setup_.mounts,
-            .fixed_files = fixed_files_of(cluster, setup_)},
+            .fixed_files = fixed_files_of(cluster, index, life)},
       has_files_(!setup_.files || (setup_.is_networked() ? std::filesystem::is_directory(
                                                                directory_.path().string() + kDataMount)
                                                          : !image.tree.empty())) {

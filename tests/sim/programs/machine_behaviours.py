@@ -11,6 +11,7 @@ import struct
 import termios
 import threading
 import time
+import uuid
 
 from behaviours import attempt, call, differs, in_child, later, libc, run, spawn, waits
 
@@ -42,6 +43,15 @@ def clocks():
                                for read in (lambda: call(96, value, 0), lambda: call(228, 0, value)))]
     return ([before - 2 <= it <= time.time() for it in seconds], call(229, 1, value), struct.unpack("qq", value)[0],
             attempt(time.clock_gettime, 99), attempt(time.clock_getres, 99))
+
+
+@case
+def random_ids_of_the_kernel():
+    def read(name):
+        with open(f"/proc/sys/kernel/random/{name}") as file:
+            return uuid.UUID(file.read().removesuffix("\n"))
+
+    return [(read(name).version, read(name) == read(name)) for name in ("uuid", "boot_id")]
 
 
 @case
