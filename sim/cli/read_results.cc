@@ -4,12 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "core/unicode/decoder.h"
 #include "sim/base/strings.h"
 #include "sim/base/user_files.h"
 
@@ -131,11 +128,10 @@ CampaignReport read_campaign(const json& in) {
 }  // namespace
 
 std::expected<std::vector<CampaignReport>, std::string> read_results(const std::string& path) {
-  if (std::string complaint = claim_input(path); !complaint.empty()) return std::unexpected(complaint);
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return std::unexpected(fmt::format("{}: cannot open the file; check the path", path));
+  const auto text = read_input(path, {"a file of results", 256});
+  if (!text) return std::unexpected(text.error());
   try {
-    const json results = json::parse(unicode::decode({std::istreambuf_iterator<char>(file), {}}));
+    const json results = json::parse(*text);
     std::vector<CampaignReport> reports;
     for (const json& campaign : results.at("campaigns")) reports.push_back(read_campaign(campaign));
     require_field(!reports.empty(), "campaigns");

@@ -206,6 +206,7 @@ class Shards(SimulatorTest):
             (self.directory / "a.json").write_text(text)
             self.assertIn("a.json", self.sim(65, "merge a.json"))
         self.sim(65, "merge .")
+        self.assertIn("binary", self.sim(65, "merge /dev/zero"))
 
 
 class TextFiles(SimulatorTest):

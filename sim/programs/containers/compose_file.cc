@@ -18,6 +18,7 @@
 #include "sim/linux/base/text.h"
 #include "sim/programs/base/json.h"
 #include "sim/programs/containers/shared_mounts.h"
+#include "sim/system/system.h"
 
 namespace pawl::sim::external {
 namespace {
@@ -113,7 +114,8 @@ Duration duration_of(const Json& value) {
 /// Compose gives some numbers as text.
 std::uint32_t number_of(const Json& value, std::uint32_t otherwise = 0) {
   return value.is_null() ? otherwise
-                         : static_cast<std::uint32_t>(std::strtoul(text_of(value).c_str(), nullptr, 0));
+                         : static_cast<std::uint32_t>(std::min<unsigned long>(
+                               std::strtoul(text_of(value).c_str(), nullptr, 0), UINT32_MAX));
 }
 
 /// Returns each member that has a value as NAME=VALUE.
@@ -457,6 +459,9 @@ void add_in_start_order(const std::string& name, ServicesByName& left, std::vect
 }  // namespace
 
 std::vector<std::string> ComposeService::host_names() const {
+  if (replica_count > kHostsMax)
+    throw CannotSimulate(fmt::format("compose: {} has {} replicas, but a scenario may have only {} hosts",
+                                     name, replica_count, kHostsMax));
   if (replica_count == 1) return {name};
   std::vector<std::string> names;
   for (std::uint32_t number = 1; number <= replica_count; ++number)

@@ -236,6 +236,7 @@ class Compose(ComposeTest):
         for name, service, code, says in (
             ("a failure", shell("sleep 6; exit 1"), 1, "other exited with status 1"),
             ("a finished job", shell("sleep 6"), 0, "run passed"),
+            ("too many replicas", shell(SERVE) | {"deploy": {"replicas": 100000000}}, 65, "has 100000000 replicas"),
             ("a server that ends", shell("timeout 2 httpd -f; true") | {"ports": ["81:80"]}, 1,
              "other exited with status 0"),
             ("a restart", shell("echo start $PAWL_START; [ $PAWL_START = 5 ] && sleep 99") | {"restart": "always"},
