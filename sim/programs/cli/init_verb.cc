@@ -187,7 +187,14 @@ ServerTrial run_trial(const ServerGuess& server, const InitRequest& request,
   if (!disks) throw InitFailure{kDamaged, disks.error()};
   cluster->first_disks = std::move(*disks);
   auto trial = try_first_server(*cluster);
-  if (!trial) throw InitFailure{kDamaged, "the server " + trial.error()};
+  if (!trial)
+    throw InitFailure{
+        kDamaged,
+        fmt::format(
+            "the server {}; of this directory a host has only the scenario's `files`, which "
+            "would be: {}",
+            trial.error(),
+            server.files.empty() ? "none" : single_line(fmt::format("{}", fmt::join(server.files, ", "))))};
   return std::move(*trial);
 }
 

@@ -7,7 +7,10 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include "sim/base/strings.h"
 #include "sim/programs/cli/command.h"
@@ -15,6 +18,28 @@
 
 namespace pawl::sim::external {
 namespace {
+
+/// Returns the entries of the working directory that this script seems to import.
+std::vector<std::string> modules_beside(const std::filesystem::path& script) {
+  const std::string extension = script.extension();
+  constexpr std::array<std::string_view, 4> kOfNode{".js", ".cjs", ".mjs", ".ts"};
+  const bool is_of_node = std::ranges::count(kOfNode, extension) > 0;
+  if (extension != ".py" && !is_of_node) return {};
+  std::vector<std::string> names;
+  if (is_of_node) names = {"package.json", "node_modules"};
+  std::ifstream file(script);
+  for (std::string line; std::getline(file, line);) {
+    if (!line.contains("import") && !line.contains("require") && !line.contains("from ")) continue;
+    const auto separates = [](unsigned char byte) {
+      return std::ispunct(byte) != 0 && byte != '_' && byte != '-';
+    };
+    std::ranges::replace_if(line, separates, ' ');
+    std::istringstream words(line);
+    for (std::string word; words >> word;) names.insert(names.end(), {word, word + extension});
+  }
+  std::erase_if(names, [](const std::string& name) { return access(name.c_str(), F_OK) != 0; });
+  return names;
+}
 
 /// Debian keeps servers where a user's PATH does not lead. Empty if the program is in none of these places.
 std::string outside_path(const std::string& name) {
@@ -67,6 +92,12 @@ std::set<std::string> local_files_in(const std::vector<std::string>& words) {
       if (path.empty() || path.is_absolute() || !std::filesystem::exists(path, error)) continue;
       if (const std::string first = *path.begin(); first != "." && first != "..") names.insert(first);
     }
+  }
+  for (std::vector<std::string> unread(names.begin(), names.end()); !unread.empty();) {
+    const std::string script = std::move(unread.back());
+    unread.pop_back();
+    for (const std::string& module : modules_beside(script))
+      if (names.insert(module).second) unread.push_back(module);
   }
   return names;
 }

@@ -92,6 +92,19 @@ class Quick(ClientsTest):
         self.sim("init store", command, 73, "store.textproto exists already")
         self.assertEqual(before, (self.directory / "store.textproto").read_text())
 
+    def test_init_finds_the_modules_beside_a_script(self):
+        shutil.copy(HERE / "small_stores.py", self.directory)
+        (self.directory / "parts").mkdir()
+        for name, text in (("app.py", "import os, settings\n"), ("parts/__init__.py", ""), ("unused.py", ""),
+                           ("settings.py", "from parts import *\nimport runpy  # It loads small_stores.\n"
+                                           "runpy.run_module('small_stores', run_name='__main__')\n")):
+            (self.directory / name).write_text(text)
+        self.sim("init app", [*PYTHON, "app.py", "memcached"], says="ports: 8000")
+        self.assertIn('files: ["app.py", "parts", "settings.py", "small_stores.py"]',
+                      (self.directory / "app.textproto").read_text())
+        (self.directory / "app.py").write_text("open('unused.py')\n")
+        self.sim("init other", [*PYTHON, "app.py"], 65, "only the scenario's `files`, which would be: app.py")
+
     def test_init_writes_a_cluster(self):
         shutil.copy(HERE / "small_stores.py", self.directory)
         (self.directory / "peers.conf").write_text("$INDEX of $PEERS\n")
