@@ -31,6 +31,7 @@
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
 #include "sim/evidence/stacks.h"
+#include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/property_counts.h"
 #include "sim/run/campaign_page.h"
 #include "sim/run/coverage_report.h"
@@ -48,8 +49,6 @@ using Clock = std::chrono::steady_clock;
 constexpr std::uint64_t kToldMax = 10;
 constexpr std::uint64_t kEvidenceMax = 3;
 constexpr double kSecondsToMinimize = 60;
-/// One seed of real programs finds few bugs.
-constexpr std::uint64_t kDefaultCampaignRuns = 16;
 
 struct AskedToRun {
   std::string program;
@@ -75,7 +74,7 @@ struct AskedToRun {
   std::uint64_t rerun_every = 50;
   Isolation isolation;
   EachSiteRequest each_site;
-  /// The number of seeds is kDefaultCampaignRuns, because nothing else was asked for.
+  /// The number of seeds is that of the scenario's plan, because nothing else was asked for.
   bool is_default_campaign = false;
 };
 
@@ -84,10 +83,10 @@ std::expected<AskedToRun, std::string> request_for(AskedToRun asked, const Scena
   auto each_site = each_site_request(asked.each_site, scenario);
   if (!each_site) return std::unexpected(each_site.error());
   asked.each_site = std::move(*each_site);
-  asked.is_default_campaign = scenario.has_default_campaign && !asked.runs && !asked.seed && !asked.seconds &&
-                              !asked.each_site.is_wanted;
+  asked.is_default_campaign = scenario.default_run_count > 0 && !asked.runs && !asked.seed &&
+                              !asked.seconds && !asked.each_site.is_wanted;
   if (!asked.is_default_campaign) return asked;
-  asked.campaign.run_count = kDefaultCampaignRuns;
+  asked.campaign.run_count = scenario.default_run_count;
   asked.campaign.stops_at_violation = !asked.goes_on;
   return asked;
 }
@@ -552,6 +551,9 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
       fmt::print(asked.out, "interrupted before all {} runs were made\n",
                  own_seeds(requests[i], (*scenarios)[i]).run_count);
     fmt::print(asked.out, "{}", summary_text(report.invocation.scenario, report.sum, report.cost));
+    if (requests[i].is_default_campaign && report.sum.runs == requests[i].campaign.run_count &&
+        report.sum.violations == 0)
+      fmt::print(asked.out, "  plan: {}\n", plan_summary(report.sum.counts));
     if (!report.incomplete.empty())
       fmt::print(asked.out, "UNKNOWN   {}: {}\n", report.invocation.scenario, report.incomplete);
     std::fflush(asked.out);
@@ -604,10 +606,10 @@ Verb run_verb(const Subject& subject, const std::string& program) {
                                                                 std::numeric_limits<std::uint64_t>::max()}},
       oracles_off_option(asked->campaign.oracles_off, subject),
       {.name = "--runs",
-       .about = fmt::format(
+       .about =
            "number of consecutive seeds per scenario; a maximum if --seconds is given (default 1; for real "
-           "programs without --seed or a fault at sites, {} or until the first violation)",
-           kDefaultCampaignRuns),
+           "programs without --seed or a fault at sites, the plan of at least 16 or until the first "
+           "violation)",
        .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->runs, 1, kCountMax}},
       {.name = "--seconds",
        .about = "start no more runs after this many wall-clock seconds, shared among all scenarios, and "

@@ -54,8 +54,8 @@ struct ScenarioFile {
   bool has_sites = false;
   /// What the scenario itself asks for.
   EachSiteRequest each_site{};
-  /// Without any limit, `run` makes a small campaign of it, and not one run.
-  bool has_default_campaign = false;
+  /// Without any limit, `run` makes a campaign of so many seeds. If this is 0, it makes one run.
+  std::uint64_t default_run_count = 0;
   RunOrigin origin{};
 };
 

@@ -1,6 +1,9 @@
 #include "sim/oracle/campaign_counts.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
 
 #include "sim/oracle/property_counts.h"
 
@@ -97,6 +100,27 @@ std::string evidence_summary(const CountSum& counts) {
   return line;
 }
 
+std::string plan_summary(const CountSum& counts) {
+  const std::vector<Count> outages = counts.of(Counted::PlannedOutages);
+  if (outages.empty())
+    return "no long outage was planned; a larger --runs adds other moments and mixes of the same faults";
+  std::set<std::string> members;
+  std::set<std::string> kinds;
+  std::vector<std::string> missing;
+  for (const Count& outage : outages) {
+    members.insert(outage.group);
+    kinds.insert(outage.name);
+    if (outage.total == 0) missing.push_back(fmt::format("{} {}", outage.group, outage.name));
+  }
+  constexpr const char* kMore = "a larger --runs adds other storms, rules and outages";
+  if (missing.empty())
+    return fmt::format("{} {} had each long outage ({}); {}", fmt::join(members, ", "),
+                       members.size() == 1 ? "has" : "have", fmt::join(kinds, ", "), kMore);
+  return fmt::format(
+      "{} of {} long outages lasted to their end; the drivers or the seeds ended before these did: {}; {}",
+      outages.size() - missing.size(), outages.size(), fmt::join(missing, ", "), kMore);
+}
+
 std::vector<std::string> campaign_warnings(const CountSum& counts) {
   std::vector<std::string> warnings;
   if (const std::string warning = fault_warning(counts); !warning.empty()) warnings.push_back(warning);
@@ -110,6 +134,12 @@ std::vector<std::string> campaign_warnings(const CountSum& counts) {
       warnings.push_back(
           fmt::format("no server in the block of {} ever showed its `leader` sign, so no fault was aimed by "
                       "it; compare the sign with the logs that --keep saves",
+                      shown.name));
+  for (const Count& shown : counts.of(Counted::ShownLines))
+    if (shown.total == 0)
+      warnings.push_back(
+          fmt::format("no line of a log fitted at_log {:?} during the faults, so that fault never struck; "
+                      "compare it with the logs that --keep saves",
                       shown.name));
   return warnings;
 }

@@ -18,6 +18,8 @@ std::string never_struck(const CountSum& counts);
 /// The calls, commands, faults, runs, failovers and restarts, in one line. It is empty unless the runs are of
 /// real programs.
 std::string evidence_summary(const CountSum& counts);
+/// Says which outages a default campaign has covered, and what a longer one would add.
+std::string plan_summary(const CountSum& counts);
 std::vector<std::string> campaign_warnings(const CountSum& counts);
 
 }  // namespace pawl::sim

@@ -43,8 +43,9 @@ std::span<const std::string_view> counted_names() {
   static constexpr auto kNames = std::to_array<std::string_view>({
       "successful_calls", "answered_calls", "unanswered_calls", "successful_requests", "ended_commands",
       "faults", "holds", "restarts",
-      "unfinished_drivers", "failovers", "shown_leaders", "aimless_faults", "shared_directories", "runs",
-      "site_faults", "functions",
+      "unfinished_drivers", "failovers", "shown_leaders", "shown_lines",
+      "aimless_faults", "shared_directories", "runs",
+      "planned_outages", "site_faults", "functions",
       "runs_without_faults", "runs_meant_to_have_faults", "fault_ms", "unavailable_ms", "property_held",
       "property_failed", "property_required", "property_named", "property_known", "property_answers"});
   // clang-format on

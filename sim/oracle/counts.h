@@ -33,12 +33,16 @@ enum class Counted : std::uint8_t {
   Failovers,
   /// By the first host of a block with `leader`, the runs in which one of its servers showed that sign.
   ShownLeaders,
+  /// By the first pattern of a fault with `at_log`, the runs in which a line fitted during the faults.
+  ShownLines,
   /// By kind of fault, the runs in which it had nothing to strike. The example says why.
   AimlessFaults,
   /// By volume or bind mount, the runs in which several hosts shared it.
   SharedDirectories,
   /// By kind of run.
   Runs,
+  /// By kind of outage, the runs in which a member had it for its whole length. The group is the member.
+  PlannedOutages,
   /// By site, the faults that struck it.
   SiteFaults,
   /// By function of a program, the runs in which it ran. The group is its package or directory.

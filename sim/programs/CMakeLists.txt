@@ -62,12 +62,12 @@ add_sources(rest containers compose_file container_setup image_archives image_fi
             test_templates unprotected_data volume_files)
 add_sources(rest clients client_pipe shipped_clients)
 add_sources(rest properties evaluation property_schedule)
-add_sources(rest plan actions cluster run_style)
+add_sources(rest plan actions cluster outages rules run_style)
 add_sources(rest service driver_history leader_watch member_watch members open_calls request_watch service_watch)
-add_sources(rest faults fault_mix fault_scheduler run_holds site_table site_triggers)
-add_sources(rest run member_stops phases test_composer)
+add_sources(rest faults fault_load fault_mix fault_scheduler partial_faults rule_triggers run_holds signals site_table site_triggers)
+add_sources(rest run failover_trial member_stops phases test_composer)
 add_sources(rest roles client_role command_role host_faults node_role operated_role properties_role request_sites role server_role
-            service_hooks test_commands tool_role traffic workload_run)
+            service_hooks test_commands tool_role traffic workload_run write_burst)
 add_sources(rest inspection command_inspector gdb_inspector inspector)
 add_sources(rest system lessons masking program_plan run_results system)
 add_sources(rest cli cluster_reader command command_line compose_scenario compose_servers consistency_models flags

@@ -24,6 +24,9 @@ FaultPlan draw_fault(const proto::Fault& fault, std::uint32_t place, std::span<c
   for (const std::string& name : fault.at()) plan.points.push_back(point_called(name).value());
   plan.message_types.assign(fault.at_message().begin(), fault.at_message().end());
   plan.host_names.assign(fault.hosts().begin(), fault.hosts().end());
+  plan.signals.assign(fault.at_log().begin(), fault.at_log().end());
+  if (plan.is_rule()) plan.delay_ms = one_of("fault_delay", fault.delay_ms(), plan.delay_ms, choices);
+  plan.peer_ppm = std::uint64_t{fault.peer_percent()} * 10'000;
   if (plan.kind == FaultKind::HoldMessages && plan.message_types.empty())
     plan.message_types.emplace_back(kAnyMessageType);
   return plan;

@@ -100,11 +100,17 @@ enum class FaultKind : std::uint8_t {
   SwappedFolders,
   KillProcess,
   HoldMessages,
+  // Only real programs have the rest.
+  StopProcess,
+  StopThread,
+  CutLink,
+  SlowLink,
 };
-inline constexpr int kFaultKindCount = 23;
+inline constexpr int kFaultKindCount = 27;
 std::string_view name_of(FaultKind kind);
 
 inline constexpr std::string_view kAnyMessageType = "*";
+inline constexpr std::string_view kAnySignal = "*";
 
 class FaultGuide;
 
@@ -130,10 +136,18 @@ struct FaultPlan {
   /// The hosts that the scenario names for it, and their numbers, which the system sets. Empty: any.
   std::vector<std::string> host_names{};
   std::vector<std::uint32_t> hosts{};
+  /// A rule follows the log lines that fit one of these patterns, or kAnySignal. The guide watches for them.
+  std::vector<std::string> signals{};
+  /// A rule waits for so long after its signal, and strikes another host than the signal's so often.
+  Range delay_ms{0, 0};
+  std::uint64_t peer_ppm = 0;
+  /// A partition separates one host from the other nodes. Clients still reach it, unless it is the only node.
+  bool cuts_one_host = false;
   /// The system may set it. It must outlive the run.
   FaultGuide* guide = nullptr;
 
   bool waits_for_a_step() const { return !points.empty() || !message_types.empty(); }
+  bool is_rule() const { return !signals.empty(); }
 };
 
 struct SpanPlan {

@@ -45,18 +45,19 @@ std::int64_t smallest(const pb::FieldDescriptor& field, std::span<const std::str
 }
 
 /// Empty if nothing is wrong.
-std::string check_points(const proto::Fault& fault, MessageTypes types) {
+std::string check_points(const proto::Fault& fault, MessageTypes types, bool has_servers) {
   using proto::Fault;
   constexpr std::array kAimable{Fault::CRASH,   Fault::KILL_PROCESS, Fault::PAUSE,     Fault::ISOLATE_LEADER,
                                 Fault::ONE_WAY, Fault::SLOW_DISK,    Fault::HUNG_DISK, Fault::CLOCK_JUMP};
-  // With an aim it delays the replies of real servers, which check that themselves.
-  const bool holds_messages =
-      fault.kind() == Fault::HOLD_MESSAGES && (fault.aim_at().size() != 1 || fault.aim_at(0) != "request");
+  // Real programs have connections and replies to hold, and check such a fault themselves.
+  const bool holds_messages = fault.kind() == Fault::HOLD_MESSAGES && !has_servers &&
+                              (fault.aim_at().size() != 1 || fault.aim_at(0) != "request");
   const bool needs_types = holds_messages || !fault.at_message().empty();
   if (fault.at().empty() && !needs_types) return {};
   if (needs_types && types == MessageTypes::Unknown)
-    return "at_message and HOLD_MESSAGES are only for nodes that speak Maelstrom's protocol; for real "
-           "servers, HOLD_MESSAGES needs aim_at: \"request\"";
+    return has_servers
+               ? "at_message is only for nodes that speak Maelstrom's protocol; real servers have at_log"
+               : "at_message and HOLD_MESSAGES are only for nodes that speak Maelstrom's protocol";
   if (needs_types && !fault.at().empty()) return "`at` cannot be combined with at_message or HOLD_MESSAGES";
   const char* field = needs_types ? "at_message" : "at";
   if (!holds_messages && std::ranges::find(kAimable, fault.kind()) == kAimable.end())
@@ -69,6 +70,31 @@ std::string check_points(const proto::Fault& fault, MessageTypes types) {
   for (const std::string& name : fault.at())
     if (!point_called(name))
       return fmt::format("there is no coverage point {:?}; `run --marks` lists them", name);
+  return {};
+}
+
+/// Checks the kinds and the trigger that only real programs have. Empty if nothing is wrong.
+std::string check_programs(const proto::Fault& fault, bool has_nodes, bool has_servers) {
+  using proto::Fault;
+  const std::string& kind = Fault::Kind_Name(fault.kind());
+  if ((fault.kind() == Fault::STOP_PROCESS || fault.kind() == Fault::STOP_THREAD) && !has_servers)
+    return fmt::format("{} is only for scenarios of real servers; other programs have PAUSE", kind);
+  const bool is_of_link = fault.kind() == Fault::CUT_LINK || fault.kind() == Fault::SLOW_LINK;
+  if ((is_of_link || !fault.at_log().empty()) && !has_nodes && !has_servers)
+    return fmt::format("{} is only for scenarios of real servers or external nodes",
+                       is_of_link ? kind : "at_log");
+  if (fault.at_log().empty())
+    return fault.delay_ms().empty() && !fault.has_peer_percent() ? ""
+                                                                 : "delay_ms and peer_percent need at_log";
+  if (fault.kind() == Fault::CRASH_LOOP || fault.kind() == Fault::OLD_FOLDER ||
+      (fault.kind() == Fault::HOLD_MESSAGES && has_nodes))
+    return fmt::format("at_log cannot trigger {}", kind);
+  if (!fault.aim().empty() || !fault.aim_at().empty() || !fault.at().empty() || !fault.at_message().empty() ||
+      fault.has_leader_percent())
+    return "at_log cannot be combined with aim, aim_at, `at`, at_message or leader_percent";
+  if (fault.has_peer_percent() && !fault.hosts().empty()) return "peer_percent cannot be combined with hosts";
+  for (const std::string& pattern : fault.at_log())
+    if (pattern.empty() || pattern.contains('\n')) return "at_log: give a part of one line";
   return {};
 }
 
@@ -178,8 +204,10 @@ Complaint check_faults(const Spot& top, const pb::RepeatedPtrField<proto::Fault>
     if (!fault.hosts().empty() && types != MessageTypes::Known && !has_server_block(top.message))
       return complaint_at(top, "fault", i,
                           "fault: hosts is only for scenarios of real servers or external nodes");
-    if (const std::string error = check_points(fault, types); !error.empty())
-      return complaint_at(top, "fault", i, "fault: " + error);
+    const bool has_servers = has_server_block(top.message);
+    for (const std::string& error : {check_programs(fault, types == MessageTypes::Known, has_servers),
+                                     check_points(fault, types, has_servers)})
+      if (!error.empty()) return complaint_at(top, "fault", i, "fault: " + error);
     if (const std::string word = first_unknown_aim(fault, aims); !word.empty())
       return complaint_at(top, "fault", i,
                           fmt::format("fault: the system has no aim '{}'; it has now, any_step{}{}", word,

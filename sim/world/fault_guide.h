@@ -1,13 +1,27 @@
 #pragma once
 // What a system can tell the nemesis about a run beyond the standing of its nodes.
 
-#include <functional>
+#include <cstdint>
+#include <string>
 
 #include "sim/choice/stream.h"
 #include "sim/system/system.h"
 #include "sim/world/occurrence.h"
 
 namespace pawl::sim {
+
+/// What a guide can ask of the nemesis. Each request takes effect in an event of its own.
+class FaultControls {
+ public:
+  virtual ~FaultControls() = default;
+
+  /// The host has shown the signal of the rule with this number in the plan. The clause says what it did.
+  /// This has no effect while the rule's last fault is under way, or in the pause after it.
+  virtual void trigger(std::uint32_t rule, HostId host, std::string clause) = 0;
+  /// Ends the fault of this rule, if it stands.
+  virtual void end_early(std::uint32_t rule) = 0;
+  virtual void end_all() = 0;
+};
 
 class FaultGuide {
  public:
@@ -23,10 +37,14 @@ class FaultGuide {
   virtual bool delays_faults() const = 0;
   /// The system has asked for a time without faults, and that is not over. Even a trap does not spring then.
   virtual bool is_quiet() const = 0;
-  /// The guide calls `heal` when such a time begins, to end the faults that stand.
-  virtual void set_healer(std::function<void()> heal) = 0;
-  /// A fault has begun.
-  virtual void on_fault(const Occurrence& fault) = 0;
+  /// The nemesis calls this before the run.
+  virtual void set_controls(FaultControls& controls) = 0;
+  /// The timer of the plan's fault with this number will fire at that time.
+  virtual void on_planned(std::uint32_t fault, SimTime at) = 0;
+  /// A fault has begun, and is to last so long. `signal` is as in FaultControls::trigger(), or empty. The
+  /// guide carries out the faults that strike a part of a host: its processes, a thread or its connections.
+  virtual void on_fault(const Occurrence& fault, Duration lasts, const std::string& signal) = 0;
+  virtual void on_healed(const Occurrence& fault) = 0;
   /// Whether the hosts may still replicate through a cut of one direction, as real servers do.
   virtual bool needs_both_directions_cut() const = 0;
 };

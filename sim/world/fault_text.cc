@@ -38,16 +38,19 @@ std::string printable_type(std::string_view type) { return single_line(type.subs
 
 std::string_view name_of(FaultKind kind) {
   static constexpr std::array<std::string_view, kFaultKindCount> kNames{
-      "partition",   "one-way",       "isolate-leader",  "crash",        "kill-leader",  "crash-loop",
-      "crash-all",   "pause",         "slow-disk",       "hung-disk",    "clock-jump",   "loss-burst",
-      "clients-cut", "retire",        "reset",           "full-disk",    "failed-disk",  "lost-folder",
-      "old-folder",  "cloned-folder", "swapped-folders", "kill-process", "hold-messages"};
+      "partition",   "one-way",       "isolate-leader",  "crash",        "kill-leader",   "crash-loop",
+      "crash-all",   "pause",         "slow-disk",       "hung-disk",    "clock-jump",    "loss-burst",
+      "clients-cut", "retire",        "reset",           "full-disk",    "failed-disk",   "lost-folder",
+      "old-folder",  "cloned-folder", "swapped-folders", "kill-process", "hold-messages", "stop-process",
+      "stop-thread", "cut-link",      "slow-link"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 
 std::string fault_text(std::span<const Story::Link> cuts, const Traps::Catch& caught,
                        std::span<const std::string_view> names) {
   std::string text = cuts.empty() ? "" : cut_text(cuts, names);
+  if (!caught.signal.empty())
+    return fmt::format("{}{}after {}", text, text.empty() ? "" : ", ", caught.signal);
   if (caught.message_type.empty()) return text;
   return fmt::format("{}{}{} {} sends {}", text, text.empty() ? "" : ", ",
                      caught.is_after_sending ? "just after" : "as", host_name(names, caught.host),

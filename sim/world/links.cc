@@ -66,8 +66,9 @@ Links::Crossing Links::cross(HostId from, HostId to, std::uint64_t bytes) {
     load.busy_until = now;
     load.next_notice = now + kNoticeInterval;
   }
-  load.busy_until = load.busy_until +
-                    nanoseconds(static_cast<std::int64_t>(bytes * 1'000'000'000 / plan_.bytes_per_second));
+  load.busy_until =
+      load.busy_until +
+      nanoseconds(static_cast<std::int64_t>(bytes * 1'000'000'000 / bytes_per_second(from, to)));
   Crossing crossing{load.busy_until - now, {}};
   for (; load.next_notice < load.busy_until; load.next_notice = load.next_notice + kNoticeInterval)
     crossing.notices.push_back(std::max(load.next_notice, now) - now);
@@ -78,6 +79,12 @@ Duration Links::keep_order(HostId from, HostId to, Duration delay) {
   SimTime& last = loads_[from.value][to.value].last_arrival;
   last = std::max(last + nanoseconds(1), queue_->now() + delay);
   return last - queue_->now();
+}
+
+/// What the old bandwidth has left under way does not hold back what is sent from now on.
+void Links::slow_down(HostId from, HostId to, const Slowness& slowness) {
+  loads_[from.value][to.value] = {
+      .busy_until = {}, .next_notice = {}, .last_arrival = {}, .slowness = slowness};
 }
 
 void Links::heal(HostId from, HostId to) {

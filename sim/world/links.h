@@ -57,6 +57,12 @@ class Links {
     SimTime until;
   };
   void hold(Hold hold);
+  /// A bandwidth of 0 is that of the plan. The default restores the link.
+  struct Slowness {
+    std::uint64_t bytes_per_second = 0;
+    Duration delay{};
+  };
+  void slow_down(HostId from, HostId to, const Slowness& slowness);
   void add_loss(std::uint64_t ppm) { burst_ppm_ += ppm; }
   void remove_loss(std::uint64_t ppm) { burst_ppm_ -= ppm; }
 
@@ -76,6 +82,12 @@ class Links {
   /// The choices of a link.
   Stream& choices(HostId from, HostId to);
   Duration draw_delay(Stream& choices);
+  Duration added_delay(HostId from, HostId to) const { return loads_[from.value][to.value].slowness.delay; }
+  /// It is 0 if there is no limit.
+  std::uint64_t bytes_per_second(HostId from, HostId to) const {
+    const std::uint64_t own = loads_[from.value][to.value].slowness.bytes_per_second;
+    return own != 0 ? own : plan_.bytes_per_second;
+  }
   /// A link with a bandwidth carries one message after the other.
   struct Crossing {
     /// From now until the message has left the sender.
@@ -105,6 +117,7 @@ class Links {
     SimTime busy_until;
     SimTime next_notice;
     SimTime last_arrival;
+    Slowness slowness;
   };
   PerLink<Load> loads_{};
   std::vector<Hold> holds_;

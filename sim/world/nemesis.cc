@@ -7,7 +7,6 @@
 
 #include "sim/base/strikes.h"
 #include "sim/choice/fault_choices.h"
-#include "sim/world/fault_guide.h"
 #include "sim/world/fault_text.h"
 
 namespace pawl::sim {
@@ -15,6 +14,8 @@ namespace {
 
 /// An event with this number ends all faults that stand.
 constexpr std::uint32_t kAllFaults = UINT32_MAX;
+/// The tag of the event in which a rule strikes. Its other events of that kind only end its pause.
+constexpr std::uint64_t kAfterSignal = 1;
 
 bool is_spared(const FaultPlan& plan, HostId host) {
   return plan.guide != nullptr && plan.hosts.empty() && plan.guide->spares(host);
@@ -46,8 +47,7 @@ Nemesis::Nemesis(const Parts& parts)
     actor.plan = &plan;
     actor.choices = &choices;
     if (plan.waits_for_a_step()) parts.hosts.observe_steps(traps_);
-    if (plan.guide != nullptr)
-      plan.guide->set_healer([this] { parts_.queue.plan_in({}, EventKind::FaultEnds, 0, kAllFaults, 0); });
+    if (plan.guide != nullptr) plan.guide->set_controls(*this);
   }
 }
 
@@ -60,12 +60,50 @@ void Nemesis::begin() {
   began_ = parts_.queue.now();
   for (std::uint32_t i = 0; i < actors_.size(); ++i) {
     const Range every = actors_[i].plan->every_ms;
-    plan_next(i, actors_[i].choices->millis("fault.first", {0, every.max}, Quiet::Most));
+    actors_[i].is_armed = actors_[i].plan->is_rule();
+    if (!actors_[i].is_armed)
+      plan_next(i, actors_[i].choices->millis("fault.first", {0, every.max}, Quiet::Most));
   }
 }
 
 void Nemesis::plan_next(std::uint32_t index, Duration after) {
   parts_.queue.plan_in(after, EventKind::FaultBegins, 0, index, 0);
+  if (const FaultPlan& plan = *actors_[index].plan; plan.guide != nullptr && !plan.is_rule())
+    plan.guide->on_planned(index, parts_.queue.now() + after);
+}
+
+/// The fault of a rule may end early, so its event says which occurrence it ends.
+void Nemesis::plan_end(std::uint32_t index, Duration after) {
+  const Actor& actor = actors_[index];
+  parts_.queue.plan_in(after, EventKind::FaultEnds, 0, index, actor.plan->is_rule() ? actor.occurrences : 0);
+}
+
+void Nemesis::trigger(std::uint32_t rule, HostId host, std::string clause) {
+  Actor& actor = actors_[rule];
+  if (!std::exchange(actor.is_armed, false)) return;
+  actor.signalled = {.host = host, .is_after_sending = true, .signal = std::move(clause)};
+  parts_.queue.plan_in(actor.choices->millis("fault.after_signal", actor.plan->delay_ms, Quiet::Least),
+                       EventKind::FaultBegins, 0, rule, kAfterSignal);
+}
+
+void Nemesis::end_early(std::uint32_t rule) { plan_end(rule, {}); }
+
+void Nemesis::end_all() { parts_.queue.plan_in({}, EventKind::FaultEnds, 0, kAllFaults, 0); }
+
+void Nemesis::strike_by_rule(std::uint32_t index) {
+  Actor& actor = actors_[index];
+  HostId host = actor.signalled.host;
+  std::vector<HostId> peers;
+  for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n)
+    if (HostId{n} != host && !is_spared(*actor.plan, HostId{n})) peers.push_back(HostId{n});
+  if (!actor.plan->hosts.empty() || host.value > parts_.hosts.size() || is_spared(*actor.plan, host))
+    host = any_host(actor);
+  else if (!peers.empty() && actor.choices->chance("fault.takes_peer", actor.plan->peer_ppm))
+    host = peers[actor.choices->choose("fault.peer", peers.size())];
+  actor.trapped = actor.signalled;
+  actor.trapped.host = host;
+  strike(index);
+  actor.trapped = {};
 }
 
 /// In a quiet stretch, puts the fault off until some time in the next burst.
@@ -82,9 +120,17 @@ bool Nemesis::waits_for_burst(std::uint32_t index) {
 }
 
 void Nemesis::happens(const Event& event) {
-  if (is_over_ || (event.kind == EventKind::FaultBegins && waits_for_burst(event.slot))) return;
+  if (is_over_) return;
   if (event.slot == kAllFaults) return heal_all();
   Actor& actor = actors_[event.slot];
+  if (actor.plan->is_rule() && event.kind == EventKind::FaultBegins) {
+    actor.is_armed = event.tag != kAfterSignal;
+    return actor.is_armed ? void() : strike_by_rule(event.slot);
+  }
+  if (actor.plan->is_rule() &&
+      (event.tag != actor.occurrences || std::exchange(actor.ended, event.tag) == event.tag))
+    return;
+  if (event.kind == EventKind::FaultBegins && waits_for_burst(event.slot)) return;
   if (event.kind == EventKind::FaultBegins && actor.plan->guide != nullptr &&
       actor.plan->guide->delays_faults())
     return plan_next(event.slot, actor.choices->millis("fault.delay", {50, 1'000}, Quiet::Most));
@@ -99,9 +145,11 @@ void Nemesis::strike(std::uint32_t index) {
   Actor& actor = actors_[index];
   if (actor.plan->guide != nullptr && actor.plan->guide->is_quiet()) return plan_next(index, {});
   // Only what is certain is a default, so this choice lets the minimiser remove one fault of real programs.
-  if (actor.plan->guide != nullptr && !actor.choices->chance(kFaultStrikesLabel, 999'999))
-    return parts_.queue.plan_in(actor.choices->millis("fault.lasts", actor.plan->lasts_ms, Quiet::Least),
-                                EventKind::FaultEnds, 0, index, 0);
+  if (actor.plan->guide != nullptr && !actor.choices->chance(kFaultStrikesLabel, 999'999)) {
+    const Duration lasts = actor.choices->millis("fault.lasts", actor.plan->lasts_ms, Quiet::Least);
+    if (!actor.plan->is_rule()) return plan_end(index, lasts);
+    return plan_next(index, lasts + actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));
+  }
   if (actor.plan->kind == FaultKind::CrashLoop) {
     if (crash_loop(index)) return;
     return plan_next(index, actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));
@@ -139,7 +187,13 @@ void Nemesis::strike(std::uint32_t index) {
     case FaultKind::ClonedFolder:
     case FaultKind::SwappedFolders: happened = change_folder(actor, lasts); break;
     case FaultKind::KillProcess: happened = crash(actor, any_host(actor), lasts); break;
-    case FaultKind::HoldMessages: happened = hold_messages(actor, lasts); break;
+    case FaultKind::HoldMessages:
+      happened = actor.plan->message_types.empty() ? strike_part(actor) : hold_messages(actor, lasts);
+      break;
+    case FaultKind::StopProcess:
+    case FaultKind::StopThread: happened = strike_part(actor); break;
+    case FaultKind::CutLink: happened = cut_link(actor); break;
+    case FaultKind::SlowLink: happened = slow_link(actor, lasts); break;
     case FaultKind::CrashLoop: break;
   }
   if (happened) ++actor.occurrences;
@@ -149,10 +203,10 @@ void Nemesis::strike(std::uint32_t index) {
   if (!happened) return plan_next(index, actor.choices->millis("fault.again", {10, 200}, Quiet::Most));
   actor.occurrence = story_.size();
   story_.push_back({actor.plan->kind, actor.host, parts_.queue.now()});
-  if (actor.plan->guide != nullptr) actor.plan->guide->on_fault(story_.back());
+  if (actor.plan->guide != nullptr) actor.plan->guide->on_fault(story_.back(), lasts, actor.trapped.signal);
   parts_.trace.fault_began(parts_.queue.now(), index, actor.host, name_of(actor.plan->kind), lasts);
   if (parts_.trace.is_told()) explain(index);
-  parts_.queue.plan_in(lasts, EventKind::FaultEnds, 0, index, 0);
+  plan_end(index, lasts);
 }
 
 void Nemesis::heal(Actor& actor) {
@@ -161,6 +215,9 @@ void Nemesis::heal(Actor& actor) {
   story_[actor.occurrence].ended = parts_.queue.now();
   for (const Link& link : actor.links) parts_.links.heal(link.first, link.second);
   actor.links.clear();
+  for (const Link& link : std::exchange(actor.slow_links, {}))
+    parts_.links.slow_down(link.first, link.second, {});
+  if (actor.plan->guide != nullptr) actor.plan->guide->on_healed(story_[actor.occurrence]);
   switch (actor.plan->kind) {
     case FaultKind::SlowDisk: parts_.hosts.slow_disk(actor.host, slowness(actor.host)); break;
     case FaultKind::HungDisk: parts_.hosts.unhang_disk(actor.host); break;
@@ -279,15 +336,32 @@ HostId Nemesis::any_host(Actor& actor) {
   return hosts[actor.choices->choose("fault.node", hosts.size())];
 }
 
-/// A fault that names its hosts does not prefer the leader.
+/// Clients are chosen only if there is no other node, or if the fault names them.
+HostId Nemesis::other_end(Actor& actor) {
+  std::vector<HostId> others;
+  for (const std::uint32_t named : actor.plan->hosts)
+    if (HostId{named} != actor.host) others.push_back(HostId{named});
+  const std::uint32_t size = parts_.hosts.size() > 1 ? parts_.hosts.size() : parts_.hosts.network_size();
+  if (others.empty())
+    for (std::uint64_t n = 1; n <= size; ++n)
+      if (HostId{n} != actor.host) others.push_back(HostId{n});
+  return others.empty() ? kNoHost : others[actor.choices->choose("fault.other", others.size())];
+}
+
+/// A fault that names its hosts, or that a step has triggered, does not prefer the leader.
 HostId Nemesis::leader_for(const Actor& actor) const {
-  return actor.plan->hosts.empty() ? known_leader(*actor.plan, parts_.hosts) : kNoHost;
+  return actor.plan->hosts.empty() && actor.trapped.host == kNoHost ? known_leader(*actor.plan, parts_.hosts)
+                                                                    : kNoHost;
 }
 
 bool Nemesis::cut_halves(Actor& actor) {
-  const std::uint32_t size = parts_.hosts.network_size();
+  const bool cuts_one_host =
+      actor.plan->cuts_one_host || (actor.plan->is_rule() && actor.plan->hosts.empty());
+  const std::uint32_t size =
+      cuts_one_host && parts_.hosts.size() > 1 ? parts_.hosts.size() : parts_.hosts.network_size();
   if (size < 2) return false;
-  std::uint64_t sides = 0;
+  actor.host = cuts_one_host ? any_host(actor) : kNoHost;
+  std::uint64_t sides = cuts_one_host ? std::uint64_t{1} << (actor.host.value - 1) : 0;
   for (const std::uint32_t host : actor.plan->hosts) sides |= std::uint64_t{1} << (host - 1);
   // Every split but "all on one side" is as likely.
   if (sides == 0) sides = 1 + actor.choices->choose("fault.sides", (std::uint64_t{1} << (size - 1)) - 1);
@@ -295,8 +369,42 @@ bool Nemesis::cut_halves(Actor& actor) {
     for (std::uint64_t b = 1; b <= size; ++b)
       if (((sides >> (a - 1)) & 1U) != ((sides >> (b - 1)) & 1U))
         cut(actor, HostId{a}, HostId{b}, Cut::Partition);
-  actor.host = kNoHost;
   return true;
+}
+
+bool Nemesis::cut_link(Actor& actor) {
+  actor.host = any_host(actor);
+  const HostId other = other_end(actor);
+  if (other == kNoHost) return false;
+  cut(actor, actor.host, other, Cut::Partition);
+  cut(actor, other, actor.host, Cut::Partition);
+  return true;
+}
+
+bool Nemesis::slow_link(Actor& actor, Duration lasts) {
+  constexpr std::array<std::uint64_t, 3> kBytesPerSecond{200'000, 20'000, 2'000};
+  actor.host = any_host(actor);
+  const HostId other = other_end(actor);
+  if (other == kNoHost) return false;
+  const bool takes_all = actor.plan->hosts.size() < 2 && actor.choices->chance("fault.all_links", 500'000);
+  const std::int64_t ms = lasts.ns / milliseconds(1).ns;
+  Links::Slowness slowness;
+  if (actor.choices->chance("fault.limits_bandwidth", 400'000))
+    slowness.bytes_per_second =
+        kBytesPerSecond[actor.choices->choose("fault.bandwidth", kBytesPerSecond.size())];
+  else
+    slowness.delay = actor.choices->millis("fault.link_delay", {1 + ms / 16, 1 + ms / 2}, Quiet::Most);
+  for (std::uint64_t n = 1; n <= parts_.hosts.network_size(); ++n)
+    if (const HostId peer{n}; peer == other || (takes_all && peer != actor.host))
+      actor.slow_links.insert(actor.slow_links.end(), {{actor.host, peer}, {peer, actor.host}});
+  for (const auto& [from, to] : actor.slow_links) parts_.links.slow_down(from, to, slowness);
+  return true;
+}
+
+/// The guide carries out such a fault.
+bool Nemesis::strike_part(Actor& actor) {
+  actor.host = any_host(actor);
+  return parts_.hosts.is_up(actor.host) && !parts_.hosts.is_paused(actor.host);
 }
 
 bool Nemesis::cut_one_way(Actor& actor) {
@@ -356,7 +464,7 @@ bool Nemesis::crash_loop(std::uint32_t index) {
     actor.crashes_left = 3 + static_cast<std::uint32_t>(actor.choices->choose("fault.loop", 6));
     ++actor.occurrences;
     if (actor.plan->guide != nullptr)
-      actor.plan->guide->on_fault({actor.plan->kind, actor.host, parts_.queue.now()});
+      actor.plan->guide->on_fault({actor.plan->kind, actor.host, parts_.queue.now()}, {}, {});
   }
   --actor.crashes_left;
   const Duration down = actor.choices->millis("fault.down", {1, 100}, Quiet::Least);
@@ -398,7 +506,8 @@ bool Nemesis::disturb_disk(Actor& actor) {
 /// One disk, often the leader's, or all of them, because they fill alike.
 bool Nemesis::fill_disk(Actor& actor) {
   constexpr std::uint64_t kLittle = 1U << 29U;
-  const std::uint64_t way = actor.plan->hosts.empty() ? actor.choices->choose("fault.way", 3) : 0;
+  const std::uint64_t way =
+      actor.plan->hosts.empty() && !actor.plan->is_rule() ? actor.choices->choose("fault.way", 3) : 0;
   actor.host = way == 0 ? any_host(actor) : way == 1 ? leader_for(actor) : kNoHost;
   actor.room_bytes = actor.choices->chance("fault.little", 250'000) ? kLittle : 0;
   return way == 2 || actor.host != kNoHost;
@@ -457,8 +566,8 @@ void Nemesis::explain(std::uint32_t index) {
   std::vector<Story::Link> cuts;
   cuts.reserve(actor.links.size());
   for (const auto& [from, to] : actor.links) cuts.push_back({number_of(from), number_of(to)});
-  std::string detail = actor.plan->kind == FaultKind::HoldMessages ? hold_text(actor.hold, names)
-                                                                   : fault_text(cuts, actor.trapped, names);
+  std::string detail =
+      !actor.hold.type.empty() ? hold_text(actor.hold, names) : fault_text(cuts, actor.trapped, names);
   if (!detail.empty())
     parts_.trace.fault_explained(parts_.queue.now(), index, std::move(detail), std::move(cuts));
 }

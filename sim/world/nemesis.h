@@ -4,12 +4,14 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "sim/choice/stream.h"
 #include "sim/scenario/plan.h"
 #include "sim/trace/trace.h"
+#include "sim/world/fault_guide.h"
 #include "sim/world/links.h"
 #include "sim/world/occurrence.h"
 #include "sim/world/traps.h"
@@ -30,7 +32,7 @@ enum class Absence : std::uint8_t {
 };
 inline constexpr int kAbsenceCount = 7;
 
-class Nemesis {
+class Nemesis final : private FaultControls {
  public:
   struct Parts {
     const std::vector<FaultPlan>& faults;
@@ -73,10 +75,16 @@ class Nemesis {
     HostId host;
     /// Set while it strikes the host that has sprung its trap.
     Traps::Catch trapped;
+    /// A rule waits for its signal, and then keeps it until the fault is due.
+    bool is_armed = false;
+    Traps::Catch signalled;
+    /// So many of a rule's occurrences have had the event that ends them.
+    std::uint64_t ended = 0;
     /// Of one that leaves: the life that ends with it, and whether it led.
     std::uint64_t life = 0;
     bool did_lead = false;
     std::vector<Link> links;
+    std::vector<Link> slow_links;
     Links::Hold hold;
     std::uint32_t crashes_left = 0;
     /// There is a copy of the host's folder, to be put back.
@@ -87,7 +95,13 @@ class Nemesis {
     std::size_t occurrence = 0;
   };
 
+  void trigger(std::uint32_t rule, HostId host, std::string clause) override;
+  void end_early(std::uint32_t rule) override;
+  void end_all() override;
+
   void strike(std::uint32_t index);
+  void strike_by_rule(std::uint32_t index);
+  void plan_end(std::uint32_t index, Duration after);
   void heal(Actor& actor);
   void heal_all();
   void revive(HostId host);
@@ -99,6 +113,9 @@ class Nemesis {
 
   bool cut_halves(Actor& actor);
   bool cut_one_way(Actor& actor);
+  bool cut_link(Actor& actor);
+  bool slow_link(Actor& actor, Duration lasts);
+  bool strike_part(Actor& actor);
   bool isolate_leader(Actor& actor);
   bool crash(Actor& actor, HostId host, Duration down);
   bool crash_loop(std::uint32_t index);
@@ -118,6 +135,8 @@ class Nemesis {
   void cut_off(HostId host, Absence how);
   void cut_away(HostId from, HostId to);
   HostId any_host(Actor& actor);
+  /// Returns kNoHost if the fault has no other host to choose from.
+  HostId other_end(Actor& actor);
   HostId leader_for(const Actor& actor) const;
   bool waits_for_burst(std::uint32_t index);
 

@@ -121,10 +121,11 @@ void Network<S>::plan_delivery(Slot&& slot) {
   Duration delay = draw_delay(link);
   if constexpr (requires { S::type_of(slot.message); })
     if (!S::is_reliable(slot.message))
-      delay = delay + time_held(slot.from, slot.to, S::type_of(slot.message));
+      delay =
+          delay + time_held(slot.from, slot.to, S::type_of(slot.message)) + added_delay(slot.from, slot.to);
   slot.straggles = delay > microseconds(plan_.delay_us.max);
   if constexpr (requires { S::bytes_of(slot.message); })
-    if (plan_.bytes_per_second != 0) delay = add_crossing(slot, delay);
+    if (bytes_per_second(slot.from, slot.to) != 0) delay = add_crossing(slot, delay);
   const std::uint32_t place = store(std::move(slot));
   queue_->plan_in(delay, EventKind::Deliver, to, place, 0);
 }

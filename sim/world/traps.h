@@ -24,6 +24,8 @@ class Traps final : public StepObserver {
     std::string message_type{};
     /// The step's effects are done.
     bool is_after_sending = false;
+    /// In place of a trap, a rule has followed this signal. It is a clause such as "n1 logged `ready`".
+    std::string signal{};
   };
   using Spring = std::function<void(std::uint32_t fault, const Catch& caught)>;
 

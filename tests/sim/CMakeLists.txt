@@ -13,7 +13,7 @@ set_tests_properties(sim_model_test PROPERTIES ENVIRONMENT "RC_PARAMS=max_succes
 pawl_test(sim_runs_test runs_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
 pawl_test(sim_any_system_test any_system_test.cc LIBS pawl_sim pawl_sim_scenario LABELS sim)
 pawl_test(sim_programs_test driver_history_test.cc programs/conversation_test.cc
-  programs/fault_scheduler_test.cc programs/phases_test.cc programs/verdict_test.cc
+  programs/fault_scheduler_test.cc programs/phases_test.cc programs/rules_test.cc programs/verdict_test.cc
           LIBS pawl_sim_programs LABELS sim)
 pawl_test(sim_whole_files_test whole_files_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
 pawl_exhaustive_case(sim_runs_test Runs.EveryShippedScenarioIsCleanAndNotEmpty)
@@ -80,6 +80,7 @@ external_test(sim_clusters_test clusters_test.py sim Leaders.test_a_sign_aims_th
               Kinds.test_an_outage_is_one_fault_with_slow_clients
               Actions.test_members_come_and_go_in_order_and_the_clients_follow)
 external_test(sim_clusters_campaign clusters_test.py campaign Leaders Kinds Actions Defaults)
+external_test(sim_faults_test faults_test.py sim)
 external_test(sim_costs_test costs_test.py sim Costs Cache)
 external_test(sim_costs_campaign costs_test.py campaign Slow)
 external_test(sim_properties_test properties_test.py sim Quick)

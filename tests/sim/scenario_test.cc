@@ -88,9 +88,9 @@ TEST(Scenario, TheSwarmDrawsEveryScriptFaultAndLimit) {
       if (plan.limits[at] != tunable::definitions()[at].usual) shrunk.insert(at);
   }
   EXPECT_EQ(std::ssize(scripts), proto::Script_descriptor()->value_count());
-  EXPECT_EQ(std::ssize(faults), kFaultKindCount - 4)
+  EXPECT_EQ(std::ssize(faults), kFaultKindCount - 8)
       << "only site scenarios clone and swap directories, a crash covers a killed process, and only external "
-         "nodes have their messages held";
+         "programs have their messages held, their processes stopped and single links struck";
   EXPECT_EQ(shrunk.size(), tunable::definitions().size());
 }
 
@@ -190,9 +190,9 @@ TEST(Scenario, EverythingIsNeverEverythingInOneRun) {
   EXPECT_GT(no_faults, 0U);
   EXPECT_GT(even, kRuns / 4);
   EXPECT_GT(lossless, kRuns / 5);
-  EXPECT_EQ(have.size(), static_cast<std::size_t>(kFaultKindCount) - 4)
+  EXPECT_EQ(have.size(), static_cast<std::size_t>(kFaultKindCount) - 8)
       << "every fault is in some runs, but for clones and swaps, which no scenario of pawl may have, and "
-         "kills and held messages";
+         "kills, held messages and the faults of real programs";
   for (const auto& [kind, count] : have) EXPECT_LT(count, kRuns * 6 / 10) << name_of(kind);
   for (std::size_t i = 1; i < have_clients.size(); ++i) {
     EXPECT_GT(have_clients[i], kRuns / 5) << i;

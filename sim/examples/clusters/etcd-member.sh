@@ -1,6 +1,14 @@
 #!/bin/sh
-# `serve` runs a member of etcd. `replace` puts n4 in the place of n3, and may be repeated.
+# `serve` runs a member of etcd. `replace` puts n4 in the place of n3, and may be repeated. `lead` asks for the
+# leadership, which the faults may prevent.
 set -eu
+if [ "$1" = lead ]; then
+  export ETCDCTL_API=3
+  own=$(etcdctl --command-timeout 1s member list | grep "//$HOST:" | cut -d, -f1)
+  leader=$(etcdctl --command-timeout 1s endpoint status --cluster | grep '[kMB], true' | cut -d, -f1)
+  etcdctl --command-timeout 1s --endpoints "$leader" move-leader "$own" || true
+  exit
+fi
 if [ "$1" = replace ]; then
   export ETCDCTL_API=3
   members=$(etcdctl member list)

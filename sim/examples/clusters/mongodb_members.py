@@ -1,4 +1,5 @@
-"""`initiate HOST...` makes a replica set and waits for its primary. `replace OLD NEW` may be repeated."""
+"""`initiate HOST...` makes a replica set and waits for its primary. `replace OLD NEW` may be repeated.
+`step-down` makes the primary hand over."""
 
 import sys
 import time
@@ -29,5 +30,7 @@ def replace(old: str, new: str) -> None:
 
 if sys.argv[1] == "initiate":
     initiate(*sys.argv[2:])
+elif sys.argv[1] == "step-down":
+    pymongo.MongoClient(replicaSet="rs").admin.command("replSetStepDown", 5, secondaryCatchUpPeriodSecs=2)
 else:
     replace(*sys.argv[2:])

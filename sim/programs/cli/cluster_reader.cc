@@ -402,7 +402,8 @@ RunMix read_mix(const proto::PlainScenario& scenario, const Cluster& cluster) {
              .synced_percent = fields.synced_percent(),
              .paced_percent = fields.paced_percent(),
              .pace_wait = milliseconds(fields.pace_wait_ms()),
-             .spared = server_indexes("spare", fields.spare(), cluster)};
+             .spared = server_indexes("spare", fields.spare(), cluster),
+             .rule_percent = fields.rule_percent()};
   for (const proto::Knob& knob : scenario.knob()) mix.has_fixed_stalls |= knob.name() == kStallKnob.name;
   require_scenario(mix.spared.size() < cluster.server_count, "spare: it leaves no server for the faults");
   for (const proto::Range& range : fields.outage_ms()) mix.outage_ms.push_back({range.min(), range.max()});
@@ -490,7 +491,7 @@ Cluster build_cluster(proto::PlainScenario scenario, const std::filesystem::path
     add_action(action, cluster);
   }
   cluster.mix = read_mix(scenario, cluster);
-  cluster.has_faults = stopping_count > 0 || cluster.mix.outage_percent > 0;
+  cluster.has_faults = stopping_count > 0 || cluster.mix.outage_percent + cluster.mix.rule_percent > 0;
   cluster.machine = {.cpu_count = 2, .file_system = FileSystem::Ext4};
   const std::string commands = all_commands_of(cluster);
   cluster.wall_offset =

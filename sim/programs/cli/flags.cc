@@ -184,6 +184,10 @@ void set_mix(proto::Mix mix, proto::PlainScenario& scenario) {
   if (std::none_of(scenario.driver().begin(), scenario.driver().end(),
                    std::mem_fn(&proto::Driver::has_workload)))
     mix.clear_calm_percent();
+  // Without a peer, a server has no protocol for the rules to test, and its disk deserves the time.
+  const auto has_peers = [](const proto::Server& server) { return server.hosts_size() > 1; };
+  if (std::none_of(scenario.server().begin(), scenario.server().end(), has_peers))
+    mix.set_rule_percent(mix.rule_percent() / 2);
   if (!scenario.span().faults_ms().empty()) mix.set_pace_wait_ms(0);
   if (!scenario.span().faults_ms().empty() && scenario.mix().outage_ms().empty()) {
     const std::int64_t room_ms = largest_of(scenario.span().faults_ms(), 0) -
@@ -215,14 +219,15 @@ bool has_application(const proto::PlainScenario& scenario) {
   return has_sender && (!scenario.server().empty() || !scenario.compose().empty());
 }
 
-/// Faults that name their hosts stay as they are.
+/// Faults that name their hosts or follow a log stay as they are.
 void set_server_faults(const Flags& flags, proto::PlainScenario& scenario) {
   // A fault that waits for the service may not get its turn.
   if (scenario.mix().paced_percent() > 0 && !scenario.has_faults_min()) scenario.set_faults_min(0);
   if (flags.nemesis.empty() && !flags.nemesis_interval) return;
   std::vector<proto::Fault> named;
   for (const proto::Fault& fault : std::exchange(*scenario.mutable_fault(), {}))
-    fault.hosts().empty() ? void(*scenario.add_fault() = fault) : named.push_back(fault);
+    fault.hosts().empty() && fault.at_log().empty() ? void(*scenario.add_fault() = fault)
+                                                    : named.push_back(fault);
   if (wants_all_faults(flags)) {
     const proto::PlainScenario all =
         all_faults(has_application(scenario) ? ProgramKind::Application : ProgramKind::Servers);
@@ -239,6 +244,7 @@ void set_server_faults(const Flags& flags, proto::PlainScenario& scenario) {
     if (span.quiet_ms().empty()) *span.mutable_quiet_ms() = all.span().quiet_ms();
   } else if (!flags.nemesis.empty() && scenario.has_mix()) {
     scenario.mutable_mix()->clear_outage_percent();
+    scenario.mutable_mix()->clear_rule_percent();
   }
   set_faults(flags, scenario);
   if (flags.nemesis != "none")
@@ -385,7 +391,8 @@ std::vector<Option> options_of(Flags& flags) {
            }},
       {.name = "--nemesis",
        .about = "comma-separated faults for real programs, such as partition (the default of nodes), kill "
-                "(of the process), crash (a power cut), crash-all, corrupt, pause, loss, duplicate or none; "
+                "(of the process), crash (a power cut), crash-all, corrupt, pause, stop-process, cut-link, "
+                "loss, duplicate or none; "
                 "`all` draws another mix for each seed",
        .place = &flags.nemesis,
        .complaint = nemesis_complaint},

@@ -16,6 +16,7 @@
 #include "sim/programs/cli/program_inputs.h"
 #include "sim/programs/host/preparation.h"
 #include "sim/programs/maelstrom/setup_messages.h"
+#include "sim/programs/plan/run_style.h"
 #include "sim/programs/system/system.h"
 #include "sim/scenario.pb.h"
 #include "sim/scenario/text.h"
@@ -179,7 +180,8 @@ std::expected<ScenarioFile, std::string> read_external_scenario(const std::strin
   file.text_for_file = text_for_file;
   file.has_core_files = file.has_sites = true;
   file.each_site = each_site;
-  file.has_default_campaign = message->at_site().empty() && !message->has_choices();
+  file.default_run_count =
+      message->at_site().empty() && !message->has_choices() ? default_run_count(*shared) : 0;
   return file;
 }
 

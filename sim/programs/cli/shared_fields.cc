@@ -20,15 +20,18 @@ bool has_aim(const proto::Fault& fault, std::string_view aim) {
 
 std::string fault_hosts_complaint(const proto::Fault& fault, const Cluster& cluster) {
   using proto::Fault;
-  constexpr std::array kForAnyHost{Fault::PARTITION,    Fault::ONE_WAY,    Fault::RESET,
-                                   Fault::CRASH,        Fault::CRASH_LOOP, Fault::CRASH_ALL,
-                                   Fault::KILL_PROCESS, Fault::PAUSE,      Fault::CLOCK_JUMP};
+  constexpr std::array kForAnyHost{
+      Fault::PARTITION, Fault::ONE_WAY,       Fault::RESET,        Fault::CRASH,      Fault::CRASH_LOOP,
+      Fault::CRASH_ALL, Fault::KILL_PROCESS,  Fault::PAUSE,        Fault::CLOCK_JUMP, Fault::CUT_LINK,
+      Fault::SLOW_LINK, Fault::HOLD_MESSAGES, Fault::STOP_PROCESS, Fault::STOP_THREAD};
   constexpr std::array kForServers{Fault::SLOW_DISK, Fault::HUNG_DISK, Fault::FULL_DISK, Fault::FAILED_DISK,
                                    Fault::RETIRE};
   if (fault.hosts().empty()) return {};
   const std::string& kind = Fault::Kind_Name(fault.kind());
   const bool is_for_servers = std::ranges::count(kForServers, fault.kind()) > 0;
-  if (!is_for_servers && !has_aim(fault, kRequestAim) && std::ranges::count(kForAnyHost, fault.kind()) == 0)
+  if ((!is_for_servers && std::ranges::count(kForAnyHost, fault.kind()) == 0 &&
+       !has_aim(fault, kRequestAim)) ||
+      (cluster.nodes && fault.kind() == Fault::HOLD_MESSAGES))
     return fmt::format("fault: {} takes no hosts", kind);
   if (fault.has_leader_percent() || !fault.at().empty() || !fault.at_message().empty())
     return "fault: hosts cannot be combined with leader_percent, `at` or at_message";

@@ -119,6 +119,7 @@ std::expected<WorkloadBlock, std::string> read_workload_block(const proto::Drive
   if (shipped)
     if (std::string complaint = use_shipped_client(*shipped, driver, block); !complaint.empty())
       return std::unexpected(complaint);
+  block.workload.has_fixed_interval = driver.has_interval_ms();
   block.workload.has_shipped_client = shipped.has_value();
   // Bulk data is written to registers. The HTTP client has only the operations that it has templates for.
   const bool has_registers = (*kind)->name.ends_with("register") || (shipped && shipped->name != "http");

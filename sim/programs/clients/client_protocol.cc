@@ -194,9 +194,9 @@ std::string member_question_line(const std::string& server) {
   return Json{{"workload", "member"}, {"f", "ask"}, {"server", server}}.dump();
 }
 
-std::string bulk_write_line(std::uint64_t number, const std::string& server) {
+std::string bulk_write_line(std::uint64_t number, const std::string& server, std::uint64_t size) {
   return fmt::format(R"({{"f":"write","key":{},"server":"{}","value":"{}","workload":"register"}})",
-                     kFirstBulkKey + number % kBulkKeys, server, padding(number, kBulkWriteSize));
+                     kFirstBulkKey + number % kBulkKeys, server, padding(number, size));
 }
 
 }  // namespace pawl::sim::external

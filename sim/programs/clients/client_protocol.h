@@ -47,8 +47,8 @@ class ClientProtocol {
 };
 
 inline constexpr std::uint64_t kBulkWriteSize = 256U << 10U;
-/// A write of kBulkWriteSize bytes to a register that no workload reads.
-std::string bulk_write_line(std::uint64_t number, const std::string& server);
+/// A write of so many bytes to a register that no workload reads.
+std::string bulk_write_line(std::uint64_t number, const std::string& server, std::uint64_t size);
 /// Asks a shipped client whether this server itself serves.
 std::string member_question_line(const std::string& server);
 

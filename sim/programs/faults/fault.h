@@ -13,8 +13,8 @@
 
 namespace pawl::sim::external {
 
-/// The fault recurs by a timer. If the plan names types of message, it then waits for one of them. The world
-/// runs the timer and carries out the fault, because it owns the clock, the links and the power.
+/// The fault recurs by a timer. If the plan names types of message or signals, it then waits for one of them.
+/// The world runs the timer and begins the fault, because it owns the clock, the links and the power.
 struct TimerOrMessage {
   FaultPlan plan;
 };

@@ -72,7 +72,7 @@ constexpr const char* kServerRuns = R"(
     straggle_permille: [0, 0, 0, 5]
     straggle_ms: [{min: 10 max: 500}]
   }
-  mix { calm_percent: 15 outage_percent: 25 synced_percent: 60 paced_percent: 75 }
+  mix { calm_percent: 15 outage_percent: 25 synced_percent: 60 paced_percent: 75 rule_percent: 50 }
 )";
 // One such fault disturbs little, and most are harmless, so they come often. A short delay lets other
 // requests pass, and a long one outlasts a timeout or a lease.

@@ -1,4 +1,5 @@
-// The parts of FaultScheduler for the timers and the actions. site_triggers.cc has the part for sites.
+// The parts of FaultScheduler for the timers and the actions. site_triggers.cc has the part for sites, and
+// rule_triggers.cc that for signals.
 
 #include "sim/programs/faults/fault_scheduler.h"
 
@@ -36,6 +37,7 @@ std::vector<FaultPlan> FaultScheduler::timed_plans() {
     if (timer == nullptr) continue;
     FaultPlan& plan = plans.emplace_back(timer->plan);
     plan.guide = this;
+    if (plan.is_rule()) add_rule(static_cast<std::uint32_t>(plans.size() - 1), plan);
     for (const std::uint32_t host : fault.target.hosts) plan.hosts.push_back(host + 1);
   }
   return plans;
@@ -101,18 +103,55 @@ void FaultScheduler::keep_quiet(Duration time) {
   if (!is_healing()) return;
   has_news_ = true;
   sites_end_ = std::min(sites_end_, now());
-  if (heal_) heal_();
+  if (controls_ != nullptr) controls_->end_all();
 }
 
-void FaultScheduler::on_fault(const Occurrence& fault) {
+void FaultScheduler::on_fault(const Occurrence& fault, Duration lasts, const std::string& signal) {
+  const auto host = static_cast<std::uint32_t>(fault.host.value - 1);
+  has_news_ |= partial_.begin(fault.kind, host, now() + lasts, !signal.empty());
+  load_.on_fault(fault);
+  if (fault.kind == FaultKind::StopThread)
+    thread_signals_[host] = signal;
+  else
+    record_timed(fault.kind, fault.host, signal);
+}
+
+void FaultScheduler::on_thread_stop(std::uint32_t host) {
+  // Nothing can wake the thread sooner, so the recovery waits for it.
+  sites_end_ = std::max(sites_end_, partial_.thread_stop(host).value());
+  partial_.end(FaultKind::StopThread, host);
+  record_timed(FaultKind::StopThread, HostId{host + 1U}, thread_signals_[host]);
+}
+
+void FaultScheduler::record_timed(FaultKind kind, HostId host, const std::string& signal) {
   ++timed_count_;
-  last_fault_ = fault.began;
-  first_timed_ = std::min(first_timed_, fault.began);
-  const std::string kind(name_of(fault.kind));
-  const std::string hosts =
-      fault.host == kNoHost ? "the hosts" : parts_.cluster.hosts[fault.host.value - 1].name;
+  signals_.count_fault();
+  last_fault_ = now();
+  first_timed_ = std::min(first_timed_, now());
+  const std::string name(name_of(kind));
+  const std::string hosts = host == kNoHost ? "the hosts" : parts_.cluster.hosts[host.value - 1].name;
   parts_.record.add(
-      StruckFault{StruckFault::Source::Timer, fault.began, kind, fmt::format("{} got {}", hosts, kind)});
+      StruckFault{StruckFault::Source::Timer, now(), name,
+                  fmt::format("{} got {}{}{}", hosts, name, signal.empty() ? "" : " after ", signal)});
+}
+
+void FaultScheduler::on_healed(const Occurrence& fault) {
+  has_news_ |= partial_.end(fault.kind, static_cast<std::uint32_t>(fault.host.value - 1));
+  load_.on_healed(fault);
+  longest_fault_ = std::max(longest_fault_, fault.ended - fault.began);
+}
+
+Duration FaultScheduler::call_interval(Duration dense) {
+  if (phase_ != Phase::Driving || now() < begin_) return dense;
+  const bool are_delayed = delays_faults();
+  // A fault at a site can only strike while calls pass the sites.
+  const auto needs_calls = [&](const Fault& fault) {
+    const auto* const drawn = std::get_if<DrawnSite>(&fault.trigger);
+    return drawn != nullptr && (drawn->is_at_requests || drawn->site);
+  };
+  if (!are_delayed && std::ranges::any_of(faults_, needs_calls)) return dense;
+  load_.on_change(parts_.service.last_resumption());
+  return load_.interval(dense, now(), are_delayed);
 }
 
 bool FaultScheduler::is_middle_of_outage() const {
@@ -157,6 +196,9 @@ void FaultScheduler::begin_action(std::uint32_t host) {
   const OperatorAction& action = *open_action(fault);
   const HostSetup& setup = parts_.cluster.hosts[host];
   has_begun_action_ = true;
+  load_.on_change(now());
+  if (const std::uint64_t signal = signal_of_line("action " + action.command); is_rare_signal(host, signal))
+    follow_signal(host, signal, "began an action");
   parts_.members.set(action.removes, action.is_live ? Membership::Leaving : Membership::Removed);
   if (!action.removes.empty()) parts_.members.count_change();
   if (!setup.is_tool || !action.removes.empty()) on_server_stop();
@@ -223,15 +265,27 @@ void FaultScheduler::add_counts(std::vector<Count>& counts) const {
     const std::string_view name = name_of(*kind);
     counts.push_back({Counted::Faults, std::string(name), 0});
     const bool needs_leader = *kind == FaultKind::IsolateLeader || *kind == FaultKind::KillLeader;
-    if (cluster.server_count == 1 && (*kind == FaultKind::IsolateLeader || *kind == FaultKind::OneWay))
+    if (*kind == FaultKind::StopThread)
+      add_aimless(name, name, "no program has several threads at work");
+    else if (cluster.server_count == 1 && (*kind == FaultKind::IsolateLeader || *kind == FaultKind::OneWay))
       add_aimless(name, name, "it needs two servers");
     else if (cluster.nodes && needs_leader && !parts_.leaders.has_seen_leader())
       add_aimless(name, name, "no node prints a hint that it leads");
   }
+  for (const Rule& rule : rules_)
+    if (!rule.patterns.empty())
+      counts.push_back({Counted::ShownLines, rule.patterns.front(), rule.was_shown ? 1U : 0U});
+  const bool has_had_outage = longest_fault_ >= parts_.style.outage;
+  for (const PlannedOutage& outage : planned_outages(cluster))
+    counts.push_back({Counted::PlannedOutages,
+                      std::string(outage.words),
+                      parts_.style.planned_outage == outage && has_had_outage ? 1U : 0U,
+                      {},
+                      cluster.hosts[outage.member].name});
   const auto is_of_disk = [](const SiteTable::Entry& entry) {
     return entry.site.kind == FaultSite::Kind::Disk;
   };
-  if (watches_disks() && !has_given_ && std::ranges::none_of(sites_.entries(), is_of_disk))
+  if (has_drawn_sites(false) && !has_given_ && std::ranges::none_of(sites_.entries(), is_of_disk))
     add_aimless(kSiteFaultName, "faults at sites", "no program changes its disk");
 }
 

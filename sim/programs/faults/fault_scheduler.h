@@ -11,6 +11,9 @@
 #include <vector>
 
 #include "sim/programs/faults/fault.h"
+#include "sim/programs/faults/fault_load.h"
+#include "sim/programs/faults/partial_faults.h"
+#include "sim/programs/faults/signals.h"
 #include "sim/programs/faults/site_table.h"
 #include "sim/programs/plan/phase.h"
 #include "sim/programs/plan/run_style.h"
@@ -76,11 +79,28 @@ class FaultScheduler final : public FaultGuide {
   bool delays_faults() const override;
   bool needs_both_directions_cut() const override { return !parts_.cluster.nodes; }
   bool is_quiet() const override { return is_healing() || stopped_at_ != kSimNever; }
-  void set_healer(std::function<void()> heal) override { heal_ = std::move(heal); }
-  void on_fault(const Occurrence& fault) override;
+  void set_controls(FaultControls& controls) override { controls_ = &controls; }
+  void on_planned(std::uint32_t fault, SimTime at) override { load_.on_planned(fault, at); }
+  void on_fault(const Occurrence& fault, Duration lasts, const std::string& signal) override;
+  void on_healed(const Occurrence& fault) override;
+
+  // The hosts tell these signals, and ask which of their parts are struck.
+  void on_log(std::uint32_t host, std::span<const std::string> lines);
+  void on_connect(std::uint32_t host, std::uint32_t peer, std::uint16_t port);
+  PartialFaults& partial() { return partial_; }
+  /// A thread of this host has stopped, as PartialFaults::thread_stop() asked.
+  void on_thread_stop(std::uint32_t host);
+  /// Lets the rule with this number among the world's faults strike. `what` follows the name of the host.
+  void trigger(std::uint32_t rule, std::uint32_t host, const std::string& what);
+  void end_early(std::uint32_t rule) { controls_->end_early(rule); }
+
+  // The clients of a workload ask these.
+  const FaultLoad& load() const { return load_; }
+  /// Returns the time between the calls of a client whose usual one is `dense`.
+  Duration call_interval(Duration dense);
 
   // The hosts ask these at their sites. `is_of_action` says that the command of an action is running.
-  bool watches_disks() const { return has_given_ || has_drawn_sites(false); }
+  bool watches_disks() const { return has_given_ || has_drawn_sites(false) || parts_.style.watches_sites; }
   bool watches_requests() const;
   std::optional<SiteHit> visit(std::uint32_t host, bool is_of_action, const SiteCall& call);
   std::optional<SiteHit> visit(std::uint32_t host, bool is_of_action, const RequestVisit& request);
@@ -140,6 +160,21 @@ class FaultScheduler final : public FaultGuide {
   void add_counts(std::vector<Count>& counts) const;
 
  private:
+  struct Rule {
+    /// Its number among the world's faults.
+    std::uint32_t number = 0;
+    std::vector<std::string> patterns;
+    /// This is set if the rule follows a drawn signal.
+    std::optional<std::uint64_t> salt;
+    /// A line has fitted one of its patterns.
+    bool was_shown = false;
+  };
+
+  void add_rule(std::uint32_t number, const FaultPlan& plan);
+  /// Counts a showing of the signal, and returns whether a rule may draw it now.
+  bool is_rare_signal(std::uint32_t host, std::uint64_t signal);
+  void follow_signal(std::uint32_t host, std::uint64_t signal, const std::string& what);
+  void record_timed(FaultKind kind, HostId host, const std::string& signal);
   bool has_drawn_sites(bool is_at_requests) const;
   bool is_named_as_spared(std::uint32_t server) const;
   SiteOwner owner_of(std::uint32_t host, bool is_of_action) const;
@@ -169,8 +204,17 @@ class FaultScheduler final : public FaultGuide {
   SimTime actions_end_;
   SimTime quiet_until_;
   SimTime stopped_at_ = kSimNever;
-  /// This is empty if the world has no faults.
-  std::function<void()> heal_;
+  /// This is null if the world has no faults.
+  FaultControls* controls_ = nullptr;
+  PartialFaults partial_{parts_.cluster.server_count, parts_.choices};
+  FaultLoad load_{parts_.style, parts_.choices};
+  std::vector<Rule> rules_;
+  SignalCensus signals_{parts_.cluster.server_count};
+  bool draws_signals_ = false;
+  /// By host, the signal that its latest StopThread has followed.
+  std::map<std::uint32_t, std::string> thread_signals_;
+  /// Of the world's faults that have ended.
+  Duration longest_fault_{};
   bool has_news_ = false;
   std::uint64_t timed_count_ = 0;
   std::optional<std::uint64_t> stand_in_turn_;

@@ -56,7 +56,8 @@ bool FaultScheduler::watches_requests() const {
   const auto is_at_visit = [](const Fault& fault) {
     return std::holds_alternative<GivenVisit>(fault.trigger);
   };
-  return has_given_ || is_listing_ || has_drawn_sites(true) || std::ranges::any_of(faults_, is_at_visit);
+  return has_given_ || is_listing_ || parts_.style.watches_sites || has_drawn_sites(true) ||
+         std::ranges::any_of(faults_, is_at_visit);
 }
 
 SiteOwner FaultScheduler::owner_of(std::uint32_t host, bool is_of_action) const {
@@ -67,6 +68,8 @@ SiteOwner FaultScheduler::owner_of(std::uint32_t host, bool is_of_action) const 
 std::optional<SiteHit> FaultScheduler::visit(std::uint32_t host, bool is_of_action, const SiteCall& call) {
   if (phase_ > Phase::Recovering) return std::nullopt;
   SiteTable::Entry& entry = sites_.visit(owner_of(host, is_of_action), call);
+  if (is_rare_signal(host, entry.site.id))
+    follow_signal(host, entry.site.id, "began the " + single_line(call_text(call, call.path)));
   std::optional<SiteHit> hit = find_hit(host, entry.site, nullptr);
   if (!hit) return hit;
   const std::string functions = functions_text(call);
@@ -86,6 +89,10 @@ std::optional<SiteHit> FaultScheduler::visit(std::uint32_t host, bool is_of_acti
     const auto [reply, visits] = sites_.reply_site_of(owner, request);
     latest_kills_[host] = {SiteFaultKind::KillProcess, reply, visits + 1};
   }
+  if (is_rare_signal(host, entry.site.id))
+    follow_signal(host, entry.site.id,
+                  fmt::format("{} {} `{}`", request.is_reply ? "got the reply of" : "sent", request.peer,
+                              request.exchange->summary(kRequestShownSize)));
   std::optional<SiteHit> hit = find_hit(host, entry.site, &request);
   if (!hit) return hit;
   // A lost reply is over at once.
@@ -193,6 +200,7 @@ void FaultScheduler::record_hit(std::uint32_t host, SiteHit& hit, SiteTable::Ent
                                 StruckFault struck) {
   const HostSetup& setup = parts_.cluster.hosts[host];
   ++entry.fault_count;
+  load_.on_change(now());
   sites_end_ = std::max(sites_end_, now() + hit.lasts);
   hit.name = site_fault_text({hit.kind, entry.site.id, entry.site.visits});
   // A drawn fault may have made the choice that a list names.
@@ -213,6 +221,8 @@ void FaultScheduler::record_hit(std::uint32_t host, SiteHit& hit, SiteTable::Ent
 }
 
 void FaultScheduler::on_kill(std::uint32_t host) {
+  while (partial_.end(FaultKind::StopProcess, host)) {
+  }
   if (const auto latest = latest_kills_.extract(host))
     kills_by_site_.push_back(site_fault_text(latest.mapped()));
 }

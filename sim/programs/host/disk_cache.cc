@@ -172,6 +172,19 @@ std::filesystem::path cache_directory() {
   return home != nullptr && *home == '/' ? std::filesystem::path(home) / ".cache/pawl-sim" : "";
 }
 
+std::string identity_of_hosts(const HostSet& cluster) {
+  Hasher all;
+  for (std::uint32_t index = 0; index < cluster.hosts.size(); ++index) {
+    const Digest key = cache_key(cluster, index, cluster.hosts[index].command);
+    all.add(key.low).add(key.high);
+    // What `prepare` has left depends on real files that a run need not look at again.
+    for (const auto& [id, content] : cluster.first_disks[index].contents)
+      for (const auto& [begin, end] : content.differences({}).ends) all.add(content.read(begin, end - begin));
+  }
+  const Digest digest = all.finish();
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
 CachedDisk::CachedDisk(const HostSet& cluster, std::uint32_t index, const std::string& work)
     : path_(cache_directory()) {
   if (path_.empty()) return;

@@ -17,6 +17,9 @@ namespace pawl::sim::external {
 /// $PAWL_SIM_CACHE, or else pawl-sim in the user's cache directory. Empty if there is no cache.
 std::filesystem::path cache_directory();
 
+/// Identifies all hosts and their first disks. It belongs to the `work` of a result that depends on them all.
+std::string identity_of_hosts(const HostSet& cluster);
+
 /// One place in the cache. A cache that cannot be read or written only costs time, so nothing here fails.
 class CachedDisk {
  public:

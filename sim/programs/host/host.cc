@@ -124,6 +124,7 @@ bool Host::keep_running(const std::string& command, SiteObserver* sites, HostHol
 
 void Host::start(const std::string& command, HostMachine::Start how) {
   how.core_prefix = core_prefix(options_, setup_.name);
+  how.paths = options_.paths;
   machine_.start(Slot::kMain, command, how);
   is_running_ = true;
   started_at_ = checked_at_ = now_;
@@ -180,7 +181,7 @@ void Host::start_beside(const std::string& command, HostMachine::Start how) {
 
 void Host::start_check(SideJob job, const std::string& command) {
   machine_.remove(Slot::kSide);
-  machine_.start(Slot::kSide, command, {record_.start_count});
+  machine_.start(Slot::kSide, command, {.count = record_.start_count, .paths = options_.paths});
   side_job_ = job;
 }
 

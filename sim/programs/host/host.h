@@ -32,6 +32,8 @@ struct HostOptions {
   bool lists_calls = false;
   /// By the name of a host. They outlast the run.
   std::map<std::string, SpareDirectory>* spare_directories = nullptr;
+  /// If it is set, it learns which real files the commands look at.
+  PathObserver* paths = nullptr;
 };
 
 struct HostStep {

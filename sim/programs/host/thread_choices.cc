@@ -2,6 +2,7 @@
 
 #include <fmt/compile.h>
 #include <fmt/format.h>
+#include <sys/syscall.h>
 
 #include <charconv>
 
@@ -39,6 +40,12 @@ bool ThreadChoices::preempts(SwitchPoint point) {
 }
 
 std::int64_t ThreadChoices::stall(std::int64_t call) {
+  // A thread that wakes another one may hold a lock, but such calls are so common that they would take most
+  // of the stalls.
+  if (long_stall_.ns > 0 && choices_.chance("thread.stop", call == SYS_futex ? 40'000 : 200'000)) {
+    stalls_ms_.push_back(long_stall_.ns / milliseconds(1).ns);
+    return std::exchange(long_stall_, {}).ns;
+  }
   auto [ppm, visits_to_halve] = stall_rate_;
   if (visits_to_halve > 0) ppm = ppm * visits_to_halve / (visits_to_halve + visits_by_call_[call]++);
   if (!choices_.chance("thread.stall", ppm)) return 0;

@@ -32,6 +32,10 @@ class ThreadChoices final : public ProcessHost {
   std::uint64_t draw_seed(std::uint32_t number);
   void set_busy_loops(std::vector<CodePlace> places) { busy_loops_ = std::move(places); }
   void set_stalls(const StallRate& rate) { stall_rate_ = rate; }
+  /// One of the next switch points is to stall its thread for this time. 0 withdraws that.
+  void set_long_stall(Duration time) { long_stall_ = time; }
+  /// It is 0 once a thread has begun that stall.
+  Duration long_stall() const { return long_stall_; }
   /// A step timeout ends with this text. See GapList.
   void set_gaps(std::string text) { gaps_ = std::move(text); }
   /// The stalls since the last call.
@@ -51,6 +55,7 @@ class ThreadChoices final : public ProcessHost {
   std::string gaps_;
   std::vector<CodePlace> busy_loops_;
   StallRate stall_rate_;
+  Duration long_stall_{};
   std::map<std::int64_t, std::uint64_t> visits_by_call_;
   std::vector<std::int64_t> stalls_ms_;
 };

@@ -63,6 +63,8 @@ struct DriverWorkload {
   std::uint32_t driver_count = 0;
   /// The scenario has set driver_count.
   bool has_fixed_count = false;
+  /// The scenario has set `interval`.
+  bool has_fixed_interval = false;
   /// The client can ask one member directly.
   bool has_shipped_client = false;
 };
@@ -80,6 +82,9 @@ struct RunMix {
   std::vector<std::uint32_t> spared{};
   /// The scenario has set kStallKnob, which then also holds for calm runs.
   bool has_fixed_stalls = false;
+  std::uint32_t rule_percent = 0;
+
+  bool has_several_kinds() const { return calm_percent + outage_percent + rule_percent > 0; }
 };
 
 /// As Holds in sim/scenario.proto.

@@ -6,6 +6,7 @@
 #include "sim/linux/base/text.h"
 #include "sim/programs/clients/client_pipe.h"
 #include "sim/programs/roles/role.h"
+#include "sim/programs/roles/write_burst.h"
 
 namespace pawl::sim::external {
 namespace {
@@ -33,6 +34,7 @@ class ClientRole final : public Role {
 
  private:
   void direct() override {
+    burst_.direct();
     state_.is_done = run_.faults.was_setup_interrupted() || run_.phase() >= Phase::Stopping;
     if (state_.is_done) return remove();
     // A client that has not read its input yet is still starting.
@@ -52,7 +54,8 @@ class ClientRole final : public Role {
     if (run_.phase() >= Phase::Driving && keep_running()) write_input(pipe_.take_input().value_or(""));
   }
 
-  void on_output(Slot, const Output& output) override {
+  void on_output(Slot slot, const Output& output) override {
+    if (slot != Slot::kMain) return;
     for (const std::string& line : output.lines) {
       if (!pipe_.on_output(line))
         throw CannotSimulate(fmt::format(
@@ -63,7 +66,8 @@ class ClientRole final : public Role {
     }
   }
 
-  void on_end(Slot, const ProcessOutput& output) override {
+  void on_end(Slot slot, const ProcessOutput& output) override {
+    if (slot != Slot::kMain) return burst_.remove(slot);
     host_.note(output.end);
     if (!state_.has_answered && state_.start_count >= kSilentClientStartsMax)
       throw CannotSimulate(
@@ -83,6 +87,7 @@ class ClientRole final : public Role {
   }
 
   ClientPipe pipe_;
+  WriteBurst burst_{run_, index_, host_};
   /// The time at which a client that is stuck is killed.
   std::int64_t kill_at_ = kNoDeadline;
 };

@@ -29,6 +29,38 @@ SiteAnswer HostFaults::before_send(const SiteSend& send) {
   return {.ends_step = hit.has_value()};
 }
 
+bool HostFaults::holds(Segment& segment) {
+  if (!run_.faults.partial().holds(index_, segment, run_.now())) return false;
+  const auto is_same = [&](const Segment& it) { return it.sender.connection == segment.sender.connection; };
+  if (std::ranges::none_of(held_, is_same))
+    host_.note(fmt::format("gets nothing on a connection from {}, which is held",
+                           run_.cluster.hosts[host_with_ip(segment.sender.local.ip)].name));
+  held_.push_back(std::move(segment));
+  return true;
+}
+
+std::vector<Segment> HostFaults::take_released() {
+  std::vector<Segment> released;
+  for (Segment& segment : std::exchange(held_, {})) {
+    const SimTime until = run_.faults.partial().held_until(segment);
+    if (until > run_.now()) host_.wake_at(until);
+    (until > run_.now() ? held_ : released).push_back(std::move(segment));
+  }
+  return released;
+}
+
+void HostFaults::before_turns() {
+  const std::optional<SimTime> until = run_.faults.partial().thread_stop(index_);
+  // A test template may ask for a time without faults at any moment, and a stall cannot end early.
+  offers_stall_ =
+      until && *until > run_.now() && !run_.faults.is_quiet() && run_.cluster.test_templates.empty();
+  host_.machine().choices().set_long_stall(offers_stall_ ? *until - run_.now() : Duration{});
+}
+
+void HostFaults::after_turns() {
+  if (offers_stall_ && host_.machine().choices().long_stall().ns == 0) run_.faults.on_thread_stop(index_);
+}
+
 bool HostFaults::before_arrival(const Segment& segment) {
   const std::optional<SiteHit> hit = visit_request(requests_.before_arrival(segment));
   if (hit) suffer(*hit, segment.sender.connection);

@@ -22,6 +22,13 @@ class HostFaults final : public SiteObserver {
   SiteObserver* observer() { return watches_disk() || watches_sends() ? this : nullptr; }
   /// The host sends these, which get their labels.
   void on_sent(std::span<Segment> segments) { requests_.on_sent(segments); }
+  /// Returns true if the segment's connection is held. The segment is then kept for take_released().
+  bool holds(Segment& segment);
+  /// Returns the kept segments whose time has come, in the order of their arrival.
+  std::vector<Segment> take_released();
+  /// These two frame the turns of the programs in each step, in which a thread may stop.
+  void before_turns();
+  void after_turns();
   /// Returns whether the segment is to reach the host's sockets.
   bool before_arrival(const Segment& segment);
   /// The faults that have struck since the last call.
@@ -40,9 +47,11 @@ class HostFaults final : public SiteObserver {
 
   /// No program may run.
   bool is_halted() const {
-    return kill_ || power_cut_ || paused_until_ != kSimNever ||
+    return kill_ || power_cut_ || paused_until_ != kSimNever || is_stopped() ||
            (run_.cluster.nodes && run_.stops.keeps_down(index_));
   }
+  /// Its processes are stopped, but its kernel runs.
+  bool is_stopped() const { return run_.faults.partial().stops_processes(index_); }
   void end_pause() { paused_until_ = kSimNever; }
   /// If the programs are to be killed: the time until they start again.
   std::optional<Duration> take_kill() { return std::exchange(kill_, std::nullopt); }
@@ -67,6 +76,8 @@ class HostFaults final : public SiteObserver {
   Host& host_;
   RequestSites requests_;
   std::vector<SiteHit> hits_;
+  std::vector<Segment> held_;
+  bool offers_stall_ = false;
   bool has_struck_request_ = false;
   std::optional<Duration> kill_;
   std::optional<SiteHit> power_cut_;

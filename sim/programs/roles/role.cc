@@ -71,13 +71,16 @@ UnsyncedChanges Role::unsynced() {
   return changes;
 }
 
-void Role::receive(HostId from, Traffic traffic, Instant now) {
-  auto& segment = std::get<Segment>(traffic);
+void Role::receive(HostId, Traffic traffic, Instant now) {
+  if (auto& segment = std::get<Segment>(traffic); !faults_.holds(segment)) deliver(std::move(segment), now);
+}
+
+void Role::deliver(Segment segment, Instant now) {
   if (!faults_.before_arrival(segment)) return;
-  if (setup_.role == HostSetup::Role::Driver && from.value <= run_.cluster.server_count &&
-      !segment.bytes.empty()) {
+  const std::uint32_t from = host_with_ip(segment.sender.local.ip);
+  if (setup_.role == HostSetup::Role::Driver && from < run_.cluster.server_count && !segment.bytes.empty()) {
     run_.traffic.bytes_to_drivers += segment.bytes.size();
-    run_.service.on_reply(setup_.name, static_cast<std::uint32_t>(from.value - 1), run_.now());
+    run_.service.on_reply(setup_.name, from, run_.now());
   }
   host_.machine().network().receive(std::move(segment), now.ns + kHostUptime.ns);
 }
@@ -131,9 +134,17 @@ RoleStep Role::step(Now now) {
       !std::exchange(state_.has_synced, true))
     machine.write_back();
   faults_.heal();
+  for (Segment& segment : faults_.take_released()) deliver(std::move(segment), now.monotonic);
+  if (are_faults_on && !run_.description.empty()) host_.note(std::exchange(run_.description, {}));
   const std::size_t holds_before = holds_ != nullptr ? holds_->holds().size() : 0;
   if (holds_ != nullptr) holds_->begin_step(run_.now().ns, are_faults_on);
+  faults_.before_turns();
   if (!faults_.is_halted()) run_commands();
+  faults_.after_turns();
+  if (faults_.is_stopped()) {
+    machine.exchange();
+    host_.wake_by(machine.network().deadline());
+  }
   if (holds_ != nullptr) step_.holds = std::span(holds_->holds()).subspan(holds_before);
   send_segments();
   step_.write = machine.directory().take_write();
@@ -185,6 +196,7 @@ bool Role::run(Slot slot) {
     run_.traffic.history.append(setup_.name, report.bytes, run_.now());
   }
   pass_history_events();
+  if (slot == Slot::kMain) run_.faults.on_log(index_, output->log);
   if (host_.machine().is_in_background(slot)) {
     if (!process.end.empty()) host_.machine().remove(slot);
     return true;
@@ -211,6 +223,7 @@ void Role::send_segments() {
   for (Segment& segment : segments) {
     const std::uint32_t to = host_with_ip(segment.sender.remote.ip);
     if (segment.kind == Segment::Kind::SynAck) ++run_.traffic.connection_count;
+    if (segment.kind == Segment::Kind::Syn) run_.faults.on_connect(index_, to, segment.sender.remote.port);
     const bool is_request = segment.kind == Segment::Kind::Syn || !segment.bytes.empty();
     if (is_request && setup_.role == HostSetup::Role::Driver && to < run_.cluster.server_count)
       run_.service.on_request(setup_.name, to, run_.now());

@@ -107,6 +107,7 @@ class Role {
   RoleStep step_;
 
  private:
+  void deliver(Segment segment, Instant now);
   void run_commands();
   bool run(Slot slot);
   void send_segments();

@@ -129,10 +129,19 @@ std::vector<std::uint32_t> WorkloadRun::members() const {
   return nodes;
 }
 
+std::optional<std::uint32_t> WorkloadRun::struck_node() const {
+  const std::optional<std::uint32_t> host = run.faults.load().struck_host();
+  if (!host || !run.style.calls_struck_host) return std::nullopt;
+  const auto node = std::ranges::find(setup.servers, run.cluster.hosts[*host].name);
+  if (node == setup.servers.end() || !run.members.is_member(*host)) return std::nullopt;
+  return static_cast<std::uint32_t>(node - setup.servers.begin());
+}
+
 Duration WorkloadRun::next_interval(bool reads_replica) {
   if (run.service.is_slow(run.now())) return std::max(setup.interval, kSlowInterval);
   if (run.faults.is_middle_of_outage()) return std::max(setup.interval, kOutageInterval);
-  if (run.style.kind != RunStyle::Kind::Calm || run.now() < run.faults.begin()) return setup.interval;
+  if (run.style.kind != RunStyle::Kind::Calm || run.now() < run.faults.begin())
+    return setup.has_fixed_interval ? setup.interval : run.faults.call_interval(setup.interval);
   const bool has_made_all_calls =
       history.calls().size() >= (setup.kind->key_count > 0 ? kCalmCalls : kCalmCallsWithoutKeys);
   if (has_made_all_calls) run.phases.end_load();
@@ -201,9 +210,12 @@ void WorkloadDriver::take_turn() {
   // All clients move on at each change, so that a new member gets one.
   const std::size_t own =
       (driver_ - setup.first_driver + workload_->run.members.change_count()) % members.size();
-  const std::uint32_t node = members[own];
+  const std::optional<std::uint32_t> struck = driver_ % 2 == 0 ? workload_->struck_node() : std::nullopt;
+  const std::uint32_t node = struck.value_or(members[own]);
   reads_replica_ = node + setup.replica_count >= setup.servers.size();
+  prefers_reads_ = struck.has_value();
   const bool is_served = perform_if_needed(node);
+  prefers_reads_ = false;
   if (!reads_replica_) workload_->last_primary_call = client_time();
   if (!is_served) {
     // Its own server may have been demoted or removed, so after the faults a client also tries the others.
@@ -284,7 +296,7 @@ void WorkloadDriver::write_bulk(const std::string& server) {
                                             .value = fmt::format("{} KiB", kBulkWriteSize >> 10U),
                                             .is_for_checker = false});
   const auto answer = exchange_line({.source = name(), .destination = server, .body = "{}", .type = "write"},
-                                    bulk_write_line(--workload_->bulk_writes_left, server));
+                                    bulk_write_line(--workload_->bulk_writes_left, server, kBulkWriteSize));
   const bool is_ok = answer && answer->type != "error";
   end_operation(call, {.end = is_ok ? CallEnd::Done : CallEnd::Unknown});
 }

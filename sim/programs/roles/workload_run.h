@@ -26,6 +26,8 @@ struct WorkloadRun {
 
   /// The places in DriverWorkload::servers of those that belong to the cluster now. Not empty.
   std::vector<std::uint32_t> members() const;
+  /// If this run sends calls to a server that may have lost its role unnoticed, returns its place.
+  std::optional<std::uint32_t> struck_node() const;
   /// Between the operations of a client program. Tells a calm run when it has had enough of them.
   Duration next_interval(bool reads_replica);
   /// Why the run proves nothing; empty if an operation has succeeded.
@@ -77,6 +79,7 @@ class WorkloadDriver : public Connection {
   bool has_server_replied(SimTime since) const final {
     return workload_->run.service.has_replied_to(name(), since);
   }
+  bool prefers_reads() const final { return prefers_reads_; }
   SimTime client_time() const final { return workload_->run.now(); }
   std::size_t begin_operation(Operation operation) final;
   void end_operation(std::size_t call, Completion completion) final;
@@ -106,6 +109,7 @@ class WorkloadDriver : public Connection {
   /// Its last operation that was not removed has failed.
   bool has_failed_ = false;
   bool reads_replica_ = false;
+  bool prefers_reads_ = false;
 };
 
 }  // namespace pawl::sim::external

@@ -37,6 +37,7 @@ void RunPhases::advance() {
   if (is_frozen_) return;
   if (phase_ == Phase::Starting && await_setup_complete()) await(HostSetup::Role::Server, Phase::Setup);
   if (phase_ == Phase::Setup && await_test_command()) await(HostSetup::Role::Setup, Phase::Driving);
+  if (phase_ == Phase::Driving && run_.style.is_trial_of_failovers) run_.failovers.advance();
   if (phase_ == Phase::Recovering) {
     const std::optional<std::uint32_t> acting = run_.faults.host_in_turn();
     acting ? await_actions(*acting) : await(HostSetup::Role::Server, Phase::Serving);
@@ -326,7 +327,9 @@ bool RunPhases::is_steady() const {
   // A crash waits up to 2 s for a step that fits its aim, and then strikes in the next one.
   constexpr Duration kAimingTime = milliseconds(2'100);
   if (const auto last = run_.faults.last_fault(); last && run_.now() < *last + kAimingTime) return false;
-  if (phase_ == Phase::Driving) return run_.now() >= run_.faults.begin() && !run_.faults.has_given_faults();
+  if (phase_ == Phase::Driving)
+    return run_.now() >= run_.faults.begin() && !run_.faults.has_given_faults() &&
+           !run_.style.is_trial_of_failovers;
   return phase_ == Phase::Finishing || phase_ == Phase::Judging || phase_ == Phase::Done;
 }
 

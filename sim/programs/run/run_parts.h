@@ -15,6 +15,7 @@
 #include "sim/programs/maelstrom/router.h"
 #include "sim/programs/properties/told_calls.h"
 #include "sim/programs/requests/conversation.h"
+#include "sim/programs/run/failover_trial.h"
 #include "sim/programs/run/member_stops.h"
 #include "sim/programs/run/phases.h"
 #include "sim/programs/run/test_composer.h"
@@ -115,7 +116,10 @@ struct RunParts {
   RunTraffic traffic{};
   MessageRouter router{cluster.server_count, traffic.performance};
   MemberStops stops{*this};
+  FailoverTrial failovers{*this};
   RunPhases phases{*this};
+  /// The trace shows this line when the faults begin.
+  std::string description{};
 
   SimTime now() const { return record.now(); }
   Phase phase() const { return phases.current(); }

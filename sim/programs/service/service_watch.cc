@@ -69,6 +69,7 @@ void ServiceWatch::end_call(const OpenCall& call, const CallEvent& event, SimTim
     return;
   }
   ++kind.answered;
+  kind.last_answered_call = std::max(kind.last_answered_call, call.began);
   end_wait(call_waits_, now);
   if (call.began < faults_end_) return;
   kind.is_answered_again = true;
@@ -78,6 +79,12 @@ void ServiceWatch::end_call(const OpenCall& call, const CallEvent& event, SimTim
   if (call.began < demand_begin_) return;
   kind.has_met_demand = true;
   first_demanded_answer_ = std::min(first_demanded_answer_, now);
+}
+
+bool ServiceWatch::has_answered_each_kind_since(SimTime since) const {
+  return std::ranges::all_of(kinds_, [&](const auto& each) {
+    return !each.second.has_succeeded || each.second.last_answered_call > since;
+  });
 }
 
 void ServiceWatch::begin_demand(SimTime now) {
@@ -182,6 +189,7 @@ void ServiceWatch::end_wait(Waits& waits, SimTime now) const {
   const SimTime since = std::max(std::exchange(waits.since, kSimNever), faults_begin_);
   waits.last_answer = now;
   if (now >= faults_end_ || since >= now || now - since <= kOutageMin) return;
+  waits.last_resumption = now;
   waits.total = waits.total + (now - since);
   waits.beyond_patience = waits.beyond_patience + (std::max(now - since, kStormPatience) - kStormPatience);
 }

@@ -39,6 +39,11 @@ class ServiceWatch {
   /// All servers are ready again. From now on they have their times to answer.
   void begin_serving(SimTime now) { serving_begin_ = now; }
 
+  bool has_history() const { return !kinds_.empty(); }
+  /// Each kind of call that has ever succeeded was answered for a call that began after this time.
+  bool has_answered_each_kind_since(SimTime since) const;
+  /// When an answer last ended a long wait of the drivers.
+  SimTime last_resumption() const { return waits().last_resumption; }
   bool has_replied() const { return last_reply_.has_value(); }
   /// Some server has sent the driver something after this time.
   bool has_replied_to(const std::string& driver, SimTime since) const;
@@ -95,6 +100,8 @@ class ServiceWatch {
     std::uint64_t refusals = 0;
     std::string last_error{};
     std::uint64_t answered = 0;
+    /// When the latest of those calls began.
+    SimTime last_answered_call{};
     /// Without those that began after the faults, when the servers have their time for recovery.
     std::uint64_t unanswered = 0;
     // These two are about the calls that began after begin_demand().
@@ -116,9 +123,9 @@ class ServiceWatch {
     /// What each of them has lasted beyond a second.
     Duration beyond_patience{};
     SimTime last_answer{};
+    SimTime last_resumption{};
   };
 
-  bool has_history() const { return !kinds_.empty(); }
   const Waits& waits() const { return has_history() ? call_waits_ : byte_waits_; }
   Duration stopped_time(Duration wanted) const { return std::min(wanted, stopped_time_max_); }
   bool has_replied_again() const { return last_reply_ && *last_reply_ > last_start_; }

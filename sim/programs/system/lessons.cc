@@ -8,6 +8,7 @@ std::string bytes_of(const Lessons& lessons) {
   Json all{{"failure", lessons.failure}};
   if (lessons.bears_member_stops) all["stops"] = *lessons.bears_member_stops;
   if (lessons.ending_services) all["endings"] = *lessons.ending_services;
+  if (lessons.failover) all["failover"] = lessons.failover->ns;
   for (const std::vector<Hold>& holds : lessons.script.value_or(RunHolds::Script())) {
     Json& rows = all["script"].emplace_back(Json::array());
     for (const Hold& hold : holds)
@@ -25,6 +26,7 @@ Lessons lessons_in(const std::string& bytes) {
   Lessons lessons{.failure = all["failure"]};
   if (all.contains("stops")) lessons.bears_member_stops = all["stops"].get<bool>();
   if (all.contains("endings")) lessons.ending_services = all["endings"].get<std::set<std::uint32_t>>();
+  if (all.contains("failover")) lessons.failover = nanoseconds(all["failover"].get<std::int64_t>());
   if (!all.contains("script")) return lessons;
   RunHolds::Script& script = lessons.script.emplace();
   for (const Json& rows : all["script"]) {

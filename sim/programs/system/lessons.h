@@ -11,9 +11,10 @@
 namespace pawl::sim::external {
 
 struct Lessons {
-  /// The results of the trials without faults, which are the same for all seeds.
+  /// The results of the trials, which are the same for all seeds.
   std::optional<bool> bears_member_stops{};
   std::optional<std::set<std::uint32_t>> ending_services{};
+  std::optional<Duration> failover{};
   /// Set if the run has changed code for its holds.
   std::optional<RunHolds::Script> script{};
   /// The detail of the new violation that it has had then; empty if it had none.

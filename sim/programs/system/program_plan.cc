@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/programs/plan/rules.h"
 #include "sim/run/system_calls.h"
 
 namespace pawl::sim::external {
@@ -25,6 +26,10 @@ bool lists_choice(const ChoiceList* list, const char* label) {
 RunStyle plan_trial(const RunSource& source, PlainPlan& plan) {
   plan.faults.clear();
   plan.network.loss_ppm = plan.network.straggle_ppm = 0;
+  if (source.inputs_of_failover_trial != nullptr) {
+    plan_failover_trial(plan);
+    return {.load = RunStyle::Load::AroundFaults, .is_trial_of_failovers = true};
+  }
   if (!source.is_trial_of_endings) {
     plan.span.faults = seconds(1);
     return {.member_stops = RunStyle::MemberStops::Trial};
@@ -89,6 +94,8 @@ Fault fault_of(FaultPlan plan, const Cluster& cluster) {
   // A fault that names no aim has all of them, but the world can only aim at whole steps.
   for (const std::string_view name : {kSiteAim, kRequestAim}) std::erase(plan.aims, aim_named(name));
   PAWL_CHECK(!plan.aims.empty());
+  // Servers have no types of message, so HoldMessages takes their connections.
+  if (!cluster.nodes) plan.message_types.clear();
   return {plan.kind, target, TimerOrMessage{plan}};
 }
 
@@ -133,13 +140,16 @@ std::shared_ptr<RunParts> make_parts(const RunSource& source, const ProgramPlan&
                 style.outage},
       .actions = source.is_trial() ? std::vector<PlannedAction>()
                                    : plan_actions(cluster.actions, plan.span.faults,
-                                                  style.kind == RunStyle::Kind::Storm, choices),
+                                                  style.kind == RunStyle::Kind::Storm ||
+                                                      style.kind == RunStyle::Kind::Rules,
+                                                  choices),
       .host_options = {.core_directory = source.settings.core_directory,
                        .segment_size = static_cast<std::uint64_t>(
                            cluster.nodes ? kSegmentSizeKnob.otherwise : plan.knob(kSegmentSizeKnob.name)),
                        .keeps_log = !cluster.keep.empty(),
                        .lists_calls = asks_for_system_calls(source.settings),
-                       .spare_directories = &source.directories},
+                       .spare_directories = &source.directories,
+                       .paths = source.inputs_of_failover_trial},
       .choices = choices,
       .endings = {source.ending_services}});
 }
@@ -152,15 +162,25 @@ bool wants_member_stops(const Cluster& cluster, const RunSettings& settings) {
                                      : settings.seed % kSeedsPerMemberStops == 0;
 }
 
+bool wants_failover_time(const Cluster& cluster, const RunSettings& settings) {
+  const ChoiceList* const list = settings.choices;
+  const bool is_listed =
+      list != nullptr && (list->rule != ChoiceList::Rule::Partial || lists_choice(list, kFailoverChoice));
+  return !is_listed && !cluster.site_faults && settings.at_site.empty() &&
+         kind_of_seed(cluster, settings.seed, list) == RunStyle::Kind::Rules &&
+         !replaceable_members(cluster).empty();
+}
+
 ProgramPlan draw_plan(const RunSource& source, Stream& choices) {
   const RunSettings& settings = source.settings;
   ProgramPlan plan{source.scenario.draw(choices)};
   // The runs of a seed with faults at given sites must all pass the same sites.
   const bool has_given_sites = source.cluster.site_faults || !settings.at_site.empty();
   const bool is_trial = source.is_trial();
-  RunStyle style = is_trial          ? plan_trial(source, plan)
-                   : has_given_sites ? RunStyle{}
-                                     : draw_style(source.cluster, plan, choices);
+  RunStyle style = is_trial ? plan_trial(source, plan)
+                   : has_given_sites
+                       ? RunStyle{}
+                       : draw_style({source.cluster, settings.seed, source.failover}, plan, choices);
   if (style.stalls.ppm == 0 && !is_trial)
     style.stalls.ppm = static_cast<std::uint64_t>(plan.knob(kStallKnob.name)) * 1'000;
   style.has_background_faults = style.stalls.ppm + plan.network.loss_ppm + plan.network.straggle_ppm > 0;
@@ -180,6 +200,8 @@ ProgramPlan draw_plan(const RunSource& source, Stream& choices) {
   plan.run = make_parts(source, plan, style, choices);
   RunParts& run = *plan.run;
   const Cluster& cluster = run.cluster;
+  if (style.kind == RunStyle::Kind::Rules)
+    run.description = "the plan of this run: " + rules_text(style, plan);
   if (settings.trace || settings.story != nullptr) run.traffic.conversations.label_segments();
   if (!is_trial)
     run.holds.draw(

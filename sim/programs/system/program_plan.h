@@ -42,12 +42,22 @@ struct RunSource {
   /// As ServiceEndings::servers.
   const std::set<std::uint32_t>* ending_services = nullptr;
   bool is_trial_of_endings = false;
+  /// As RunStyle::failover.
+  std::optional<Duration> failover{};
+  /// This is set only for the trial of failovers, whose result is cached while these inputs stay the same.
+  PathObserver* inputs_of_failover_trial = nullptr;
 
-  bool is_trial() const { return member_stops == RunStyle::MemberStops::Trial || is_trial_of_endings; }
+  bool is_trial() const {
+    return member_stops == RunStyle::MemberStops::Trial || is_trial_of_endings ||
+           inputs_of_failover_trial != nullptr;
+  }
 };
 
 /// Whether this run stops each member in turn if the servers bear that.
 bool wants_member_stops(const Cluster& cluster, const RunSettings& settings);
+
+/// Whether this run needs RunSource::failover.
+bool wants_failover_time(const Cluster& cluster, const RunSettings& settings);
 
 ProgramPlan draw_plan(const RunSource& source, Stream& choices);
 

@@ -13,6 +13,7 @@
 #include "sim/evidence/stacks.h"
 #include "sim/isolation/second_attempt.h"
 #include "sim/programs/host/cpu_pin.h"
+#include "sim/programs/host/disk_cache.h"
 #include "sim/programs/inspection/inspector.h"
 #include "sim/programs/maelstrom/services.h"
 #include "sim/programs/roles/role.h"
@@ -406,6 +407,8 @@ struct RunnerState {
   std::optional<bool> bears_member_stops;
   /// The same for the Compose services that end without faults.
   std::optional<std::set<std::uint32_t>> ending_services;
+  /// The same for the time of a failover, which is 0 if none has shown.
+  std::optional<Duration> failover;
 };
 
 /// Makes one run, and leaves its parts in `plan`.
@@ -470,6 +473,32 @@ std::set<std::uint32_t> find_ending_services(const PlainScenario& scenario, cons
   return servers;
 }
 
+/// Returns 0 if no failover shows. The cache has the milliseconds as the text of a file.
+Duration measure_failover(const PlainScenario& scenario, const Cluster& cluster, const RunSettings& outer,
+                          RunnerState& state) {
+  const CachedDisk cached(cluster, 0, "failover " + identity_of_hosts(cluster) + scenario.text_with({}));
+  if (const std::optional<DiskImage> image = cached.load())
+    for (const auto& [id, file] : image->contents) return milliseconds(std::stoll(file.read(0, file.size())));
+  RunSettings settings;
+  if (can_discard_reported_run()) settings.progress = outer.progress;
+  InputRecorder recorder(std::filesystem::canonical(cluster.scratch));
+  ProgramPlan plan;
+  perform({.scenario = scenario,
+           .cluster = cluster,
+           .settings = settings,
+           .directories = state.directories,
+           .inputs_of_failover_trial = &recorder},
+          state.stacks, plan);
+  discard_reported_run();
+  const std::int64_t ms = in_ms(plan.run->failovers.result().value_or(Duration{}));
+  DiskImage image;
+  const std::string text = std::to_string(ms);
+  image.contents[FileId{1}].resize(text.size());
+  image.contents[FileId{1}].write(0, text);
+  if (!recorder.has_fresh_input()) cached.store(image, recorder.inputs());
+  return milliseconds(ms);
+}
+
 /// Discards what the run has reported so far.
 void start_again(const RunSettings& settings, const char* reason) {
   if (settings.trace) settings.trace(fmt::format("the run starts again, {}", reason));
@@ -488,38 +517,48 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
   if (settings.choices == nullptr) settings.choices = scenario.choices();
   Lessons lessons = lessons_in(settings.lessons);
   if (lessons.bears_member_stops) state.bears_member_stops = lessons.bears_member_stops;
+  if (lessons.failover) state.failover = lessons.failover;
   if (lessons.ending_services) state.ending_services = lessons.ending_services;
   const auto stops =
       wants_member_stops(cluster, settings) && bears_member_stops(scenario, cluster, settings, state)
           ? RunStyle::MemberStops::Judged
           : RunStyle::MemberStops::None;
-  const auto endings = [&] { return state.ending_services ? &*state.ending_services : nullptr; };
+  if (!state.failover && wants_failover_time(cluster, settings))
+    state.failover = measure_failover(scenario, cluster, settings, state);
+  const auto source = [&](Coverage* counted, const RunHolds::Script* script) -> RunSource {
+    return {.scenario = scenario,
+            .cluster = cluster,
+            .settings = settings,
+            .directories = state.directories,
+            .coverage = counted,
+            .script = script,
+            .member_stops = stops,
+            .ending_services = state.ending_services ? &*state.ending_services : nullptr,
+            .failover = state.failover};
+  };
   const auto with_lessons = [&](RunResult result) {
     lessons.bears_member_stops = state.bears_member_stops;
     lessons.ending_services = state.ending_services;
+    lessons.failover = state.failover;
     if (result.violation && !is_trial) result.lessons = bytes_of(lessons);
     return result;
   };
   if (!lessons.script) {
     ProgramPlan first;
-    RunResult result =
-        perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops, endings()},
-                state.stacks, first);
+    RunResult result = perform(source(coverage, nullptr), state.stacks, first);
     if (first.run->endings.has_guessed) {
       first = {};
       state.ending_services = find_ending_services(scenario, cluster, settings, state);
       start_again(settings, "after a run without faults has shown which services end by themselves");
-      result = perform({scenario, cluster, settings, state.directories, coverage, nullptr, stops, endings()},
-                       state.stacks, first);
+      result = perform(source(coverage, nullptr), state.stacks, first);
     }
     if (first.run->holds.has_changed_code()) lessons.script = first.run->holds.script();
     if (Inspector* const inspector = Inspector::active()) {
       if (!inspector->plan_repeat(first.run->cluster, result, settings)) return result;
       first = {};
       start_again(settings, "to be inspected");
-      return perform({scenario, cluster, settings, state.directories, nullptr,
-                      lessons.script ? &*lessons.script : nullptr, stops, endings()},
-                     state.stacks, first, inspector);
+      return perform(source(nullptr, lessons.script ? &*lessons.script : nullptr), state.stacks, first,
+                     inspector);
     }
     if (!lessons.script) return with_lessons(std::move(result));
     for (const Violation& violation : result.violations())
@@ -538,9 +577,7 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
     start_again(settings, "without breakpoints in the code");
   }
   ProgramPlan second;
-  RunResult result =
-      perform({scenario, cluster, settings, state.directories, nullptr, &*lessons.script, stops, endings()},
-              state.stacks, second);
+  RunResult result = perform(source(nullptr, &*lessons.script), state.stacks, second);
   if (!lessons.failure.empty() && !result.violation && result.unknown.empty())
     result.unknown = single_line(fmt::format(
         "a failure vanished when the run was repeated without breakpoints in the code; if the program reads "

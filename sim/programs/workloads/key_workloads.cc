@@ -24,7 +24,8 @@ class LinKvWorkload final : public ClientWorkload {
   bool perform(Connection& connection, std::uint32_t node) override {
     const std::int64_t key = keys_.active()[pick(connection, "workload.key", keys_.active().size())];
     const std::uint64_t kind = pick(connection, "workload.op", 4);
-    if (kind < 2 || settings().is_replica(node)) return read(connection, node, key, false);
+    if (kind < 2 || settings().is_replica(node) || connection.prefers_reads())
+      return read(connection, node, key, false);
     const std::int64_t value = keys_.next_value(key);
     const Change change = kind == 2 ? Change::Write : change_;
     if (change == Change::Delete) return remove(connection, node, key);
@@ -151,7 +152,8 @@ class TransactionWorkload final : public ClientWorkload {
   }
 
   bool picks_read(Connection& connection, std::uint32_t node) {
-    return pick(connection, "workload.op", 2) == 0 || settings().is_replica(node);
+    return pick(connection, "workload.op", 2) == 0 || settings().is_replica(node) ||
+           connection.prefers_reads();
   }
 
   Json mix_steps(Connection& connection, std::uint32_t node) {

@@ -42,6 +42,8 @@ class Connection {
   /// Whether a server has sent this client anything after that time. A client program's own error is no
   /// reply.
   virtual bool has_server_replied(SimTime since) const = 0;
+  /// The next operation should be a read, because its server may answer from an old state.
+  virtual bool prefers_reads() const { return false; }
   virtual SimTime client_time() const = 0;
   virtual void pause(Duration duration) = 0;
   virtual std::size_t begin_operation(Operation operation) = 0;

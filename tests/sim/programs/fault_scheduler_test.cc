@@ -161,8 +161,8 @@ TEST(TimedFaults, ReachTheWorldWithTheirTargetsAndAreRecorded) {
   EXPECT_THAT(plans[0].hosts, ElementsAre(1, 4));
   run.begin_faults();
   const SimTime first = run->now();
-  plans[0].guide->on_fault({FaultKind::Pause, HostId{4}, first});
-  plans[0].guide->on_fault({FaultKind::Pause, HostId{1}, first + seconds(1)});
+  plans[0].guide->on_fault({FaultKind::Pause, HostId{4}, first}, {}, {});
+  plans[0].guide->on_fault({FaultKind::Pause, HostId{1}, first + seconds(1)}, {}, {});
   EXPECT_EQ(run->faults.first_interruption(), first);
   EXPECT_EQ(run->record.events().faults.at(0).text, "db got pause");
 }
@@ -172,7 +172,7 @@ TEST(TimedFaults, AnOutageIsTheOnlyFaultOfItsRun) {
     RunWithoutHosts run(small_cluster(), {.kind = kind, .outage = seconds(10)});
     run.begin_faults();
     EXPECT_FALSE(run->faults.delays_faults());
-    run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()});
+    run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()}, {}, {});
     EXPECT_EQ(run->faults.delays_faults(), kind == RunStyle::Kind::Outage);
     for (const bool is_middle : {false, true, false}) {
       EXPECT_EQ(run->faults.is_middle_of_outage(), is_middle && kind == RunStyle::Kind::Outage);

@@ -124,7 +124,7 @@ TEST(Phases, AServiceThatStaysSilentAfterItsRestartIsAViolation) {
 void recover_with_stops(RunWithoutHosts& run, const std::function<void(CallEnd)>& write) {
   run.begin_faults();
   write(CallEnd::Done);
-  run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()});
+  run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()}, {}, {});
   run->phases.begin_recovery();
   run.make_servers_ready();
   write(CallEnd::Done);
@@ -167,7 +167,7 @@ TEST(Phases, ARunIsCalmBeforeItsFirstFaultAndAfterItsRecovery) {
   EXPECT_EQ(run->phases.calm_since(), kSimNever);
   run.begin_faults();
   EXPECT_EQ(run->phases.calm_since(), SimTime{});
-  run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()});
+  run->faults.on_fault({FaultKind::Pause, HostId{1}, run->now()}, {}, {});
   EXPECT_EQ(run->phases.calm_since(), kSimNever);
   run->service.on_reply("c1", 0, run->now());
   run->phases.begin_recovery();
