@@ -37,15 +37,6 @@ void write_setting(const char* path, const std::string& text) {
                     fmt::format("writing {}", path));
 }
 
-void enter_own_mount_namespace() {
-  // A forked worker inherits the variable, but needs a namespace of its own.
-  thread_local pid_t owner = 0;
-  if (std::exchange(owner, gettid()) == gettid()) return;
-  require_namespace(
-      unshare(CLONE_NEWNS) == 0 && mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0,
-      "making a mount namespace");
-}
-
 void bind_mount(const fs::path& source, const fs::path& place) {
   require_namespace(mount(source.c_str(), place.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0,
                     fmt::format("mounting {}", source.string()));
@@ -97,6 +88,15 @@ void enter_user_namespace(const fs::path& scratch) {
   write_setting("/proc/self/gid_map", fmt::format("0 {} 1", group));
   // Some systems grant the namespace, and refuse each mount in it.
   const MemoryDirectory trial(scratch);
+}
+
+void enter_own_mount_namespace() {
+  // A forked worker inherits the variable, but needs a namespace of its own.
+  thread_local pid_t owner = 0;
+  if (std::exchange(owner, gettid()) == gettid()) return;
+  require_namespace(
+      unshare(CLONE_NEWNS) == 0 && mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0,
+      "making a mount namespace");
 }
 
 MemoryDirectory::MemoryDirectory(const fs::path& scratch) : place_(scratch) {

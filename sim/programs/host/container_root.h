@@ -14,6 +14,9 @@ namespace pawl::sim::external {
 /// thread runs. Throws CannotSimulate, with the setting that allows it.
 void enter_user_namespace(const std::filesystem::path& scratch);
 
+/// Gives this thread a mount namespace of its own, unless it has one. Throws CannotSimulate.
+void enter_own_mount_namespace();
+
 // The objects of these classes must stay on the thread that made them, which gets a mount namespace of its
 // own. So no mount outlives a worker that is killed. Members throw CannotSimulate.
 

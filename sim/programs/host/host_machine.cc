@@ -64,6 +64,14 @@ std::shared_ptr<ContainerRoot> make_container_root(const HostSet& cluster, const
   return root;
 }
 
+/// No file can be moved between a directory that was opened before a change of the mount namespace and one
+/// that was opened after it. A disk outlasts its run, so the change must come first.
+const std::filesystem::path& scratch_for_disks(const HostSet& cluster) {
+  if (std::ranges::any_of(cluster.hosts, [](const HostSetup& host) { return host.container != nullptr; }))
+    enter_own_mount_namespace();
+  return cluster.scratch;
+}
+
 /// A container has real files in /etc.
 std::map<std::string, std::string> fixed_files_of(const HostSet& cluster, std::uint32_t index,
                                                   std::uint64_t life) {
@@ -142,7 +150,7 @@ HostMachine::HostMachine(const HostSet& cluster, std::uint32_t index, std::uint6
       life_(life),
       stream_(choices),
       choices_(choices, setup_.name),
-      directory_(cluster.scratch, remains.directory, image, cluster.machine.file_system,
+      directory_(scratch_for_disks(cluster), remains.directory, image, cluster.machine.file_system,
                  setup_.is_networked() ? kDataMount : "", cluster.machine.disk_size),
       network_({index, static_cast<std::uint32_t>(cluster.hosts.size()), life}, choices, segment_size),
       memory_(cluster.scratch),

@@ -151,6 +151,13 @@ class Volumes(StackTest):
                 self.assertIn(f"start {starts}", self.logs(trace))
                 self.assertEqual(["start 1"], self.logs(trace, "job"))
 
+    def test_a_worker_changes_from_a_new_volume_to_a_used_one(self):
+        # The large file has another name in each.
+        script = ("[ -e /state/made ] || head -c 300000 /dev/zero > /state/$(date +%s); touch /state/made;"
+                  "trap 'exit 0' TERM; httpd -p 80 -h /; while :; do sleep 99 & wait; done")
+        self.compose({"db": shell(script) | {"volumes": ["db:/state"]}, "job": shell("true") | {"depends_on": ["db"]}},
+                     ASKS, "mix { synced_percent: 100 }", verb="run --runs 2 --rerun-every 0", volumes={"db": {}})
+
 
 class Runtime(StackTest):
     def test_what_entry_points_expect(self):
