@@ -36,7 +36,7 @@ constexpr double kRunsForDescent = 200;
 /// The shares of the budget after which each step ends. The last few runs confirm and tell the result.
 constexpr double kShareForFaults = 0.5;
 constexpr double kShareForHolds = 0.7;
-constexpr double kShareForTrials = 0.9;
+constexpr double kShareForTrials = 0.85;
 
 /// Each round begins from a smaller run with fewer labels that matter, and so finds what the one before could
 /// not.

@@ -156,9 +156,10 @@ void leave_out_label(Trials& trials, std::string_view label, Smallest& smallest)
   for (auto& [stream, chunk] : by_stream) streams.push_back(std::move(chunk));
   leave_out_each(trials, streams, smallest, streams.size() - 1);
   const auto in_order = [&] {
-    // Those with equal numbers happen at about the same time.
+    // Those with equal numbers happen at about the same time. Removing the latest moves nothing else.
     std::vector<Name> names = names_with_label();
-    std::ranges::sort(names, {}, [](const Name& name) { return std::tie(name.second.number, name.first); });
+    std::ranges::sort(names, std::ranges::greater(),
+                      [](const Name& name) { return std::tie(name.second.number, name.first); });
     return chunks_of(names, 1);
   };
   leave_out_stretches(trials, in_order, smallest);

@@ -113,11 +113,14 @@ void strike_first_visits(Trials& trials, Smallest& smallest) {
   const std::vector<SiteFault> named = site_faults_in(smallest.choices);
   if (named.empty() || trials.is_over()) return;
   const auto first = static_cast<std::int64_t>(std::ranges::min(named, {}, &SiteFault::visit).visit);
-  auto shifted = first > 1 ? with_shifted_visits(smallest.choices, 1 - first) : std::nullopt;
-  if (!shifted) return;
-  const std::vector<Trial> trial{trial_of(*std::move(shifted))};
-  if (!trials.first_failing(trial, smallest.failure, events_allowed(smallest))) return;
-  if (auto run = record_candidate(trials, trial.front(), smallest)) smallest = *std::move(run);
+  // The first visit may be the only one of its batch, or may differ from all others.
+  constexpr std::int64_t kEarlyVisitsMax = 3;
+  std::vector<Trial> tries;
+  for (std::int64_t visit = 1; visit <= kEarlyVisitsMax && visit < first; ++visit)
+    tries.push_back(trial_of(with_shifted_visits(smallest.choices, visit - first).value()));
+  const auto found = trials.first_failing(tries, smallest.failure, events_allowed(smallest));
+  if (auto run = found ? record_candidate(trials, tries[*found], smallest) : std::nullopt)
+    smallest = *std::move(run);
 }
 
 FaultyRun run_and_list_faults(Trials& trials, const Trial& trial) {
