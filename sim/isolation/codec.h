@@ -22,6 +22,7 @@ struct RunRequest {
     std::optional<std::uint64_t> stop_before_event;
     std::uint64_t first_checkpoint = 0;
     std::uint64_t last_checkpoint = 0;
+    bool is_trial = false;
     bool wants_checkpoints = false;
     bool wants_trace = false;
     bool wants_recording = false;

@@ -64,6 +64,7 @@ std::string encode_request(const RunSettings& settings, const std::vector<std::s
                   .stop_before_event = settings.stop_before_event,
                   .first_checkpoint = settings.checkpoints.first,
                   .last_checkpoint = settings.checkpoints.last,
+                  .is_trial = settings.is_trial,
                   .wants_checkpoints = settings.checkpoints.take != nullptr,
                   .wants_trace = settings.trace != nullptr,
                   .wants_recording = settings.record != nullptr,
@@ -105,6 +106,7 @@ void execute_request(const Runner& runner, std::string_view request, SharedLog& 
   settings.branch = asked.branch;
   settings.events_max = asked.events_max;
   settings.stop_before_event = asked.stop_before_event;
+  settings.is_trial = asked.is_trial;
   settings.keep_history = asked.wants_history;
   if (choices) settings.choices = &*choices;
   if (asked.wants_recording) settings.record = &recording;

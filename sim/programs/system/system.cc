@@ -430,9 +430,11 @@ RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan&
       },
       settings, stacks);
   RunResult result = world.run();
+  // A replay of a minimised failure has a list of choices too, and so has the run that makes its evidence.
+  const bool is_asked_for =
+      settings.choices == source.scenario.choices() || (!settings.is_trial && settings.story == nullptr);
   // The hosts must still have their power for this.
-  complete_result(plan, source.settings,
-                  !source.is_trial() && source.settings.choices == source.scenario.choices(), result);
+  complete_result(plan, source.settings, !source.is_trial() && is_asked_for, result);
   mask_secrets(plan.run->traffic.secrets, result, settings.story);
   if (inspector != nullptr)
     inspector->end_repeat(*plan.run, result,

@@ -140,7 +140,8 @@ class Minimal(ImageTest):
         self.assertGreater(len(json.loads((self.directory / "pawl-failures/s-1/failure.json").read_text())["faults"]), 6)
         output = self.sim("minimize pawl-failures/s-1 --runs 20 --jobs 1", code=1,
                           says=r"The run has 2 faults.*:\n(  At [\d.]+ s, \w+ gets crash for \d+ ms\n){2}")
-        self.sim(re.findall(r"replay: \S+ (.*)", output)[-1] + " --quiet", code=1, says="a third start")
+        self.sim(re.findall(r"replay: \S+ (.*)", output)[-1] + " --quiet --keep kept", code=1, says="a third start")
+        self.assertIn("BUG:", "".join(log.read_text() for log in self.directory.glob("kept/seed-1/*.log")))
 
     def test_faults_of_a_server(self):
         self.check_faults("server")
