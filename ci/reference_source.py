@@ -17,6 +17,17 @@ ORACLE_RULE = re.compile(rf"\{{\s*(?:\.name = )?(?:oracle::)?(k\w+|{LITERAL}),\s
 FIELD = re.compile(r"(?:(optional|required|repeated) )?([\w.]+) (\w+) = \d+(?: \[default = (.*)\])?;")
 SCALARS = {"bool": "true or false", "string": "text", "double": "number", "float": "number",
            **dict.fromkeys(("int32", "int64", "uint32", "uint64"), "integer")}
+# The fields of PlainScenario by task. The last group takes those that no other one lists.
+SCENARIO_TASKS = {
+    "Say what runs": "title server compose images driver setup action",
+    "State and excuse rules": "property database check fail_on_log may_stay_passive timeout_ms",
+    "Choose the faults": "all_faults mix fault span holds network disk clocks",
+    "Strike each site": "each_site site_faults site_visits site_depth site_filter at_site",
+    "Describe the machine": "cpus file_system disk_mb start_time",
+    "Run Maelstrom nodes": "workload command nodes clients topology consistency_models",
+    "Save a failure": "choices recorded_images",
+    "Tune the simulation": "",
+}
 
 
 def cpp_text(path: pathlib.Path) -> str:
@@ -114,8 +125,14 @@ def schema(path: str, first: str) -> str:
 
     def section(it: Definition) -> str:
         header = ("Field" if it.members and it.members[0].type else "Value", "Type", "Default", "Meaning")
-        rows = [(code(member.name), type_of(member, it.name), member.default, meaning_of(member))
-                for member in it.members]
-        return paragraphs(f"### {it.name}", prose(it.comment), table(header, rows) if rows else "")
+        rows = {member.name: (code(member.name), type_of(member, it.name), member.default, meaning_of(member))
+                for member in it.members}
+        tables = []
+        if it.name == "PlainScenario":
+            for task, names in SCENARIO_TASKS.items():
+                tables += [f"#### {task}", table(header, [rows.pop(name) for name in names.split() or list(rows)])]
+        elif rows:
+            tables = [table(header, list(rows.values()))]
+        return paragraphs(f"### {it.name}", prose(it.comment), *tables)
 
     return paragraphs(*map(section, sorted(definitions, key=lambda it: it.name != first)))

@@ -24,8 +24,10 @@ constexpr auto kOptionSubjects = std::to_array<OptionSubject>({
     {"Results",
      "--out --no-evidence --report --json --junit --html --marks --marks-out --save --save-choices "
      "--save-sparse --history --story --log-stderr --log-net-send --log-net-recv"},
+    {"Further options", "--shard --rerun-every --oracles-off --coverage --coverage-out --recorded-images"},
     {"Worker processes", "--jobs --step-timeout --in-process"},
     {"Faults at sites", "--each-site --site-faults --site-visits --site-depth --site-filter --at-site"},
+    {"Races between threads", "--holds --hold-in"},
     {"Real servers and external nodes",
      "-w,--workload --time-limit --nemesis --nemesis-interval --rate --concurrency --latency --latency-dist "
      "--consistency-models,--level --availability --allow-silent-nodes --key-count --max-txn-length "
