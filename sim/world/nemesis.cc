@@ -72,10 +72,11 @@ void Nemesis::plan_next(std::uint32_t index, Duration after) {
     plan.guide->on_planned(index, parts_.queue.now() + after);
 }
 
-/// The fault of a rule may end early, so its event says which occurrence it ends.
+/// A guide may end a fault early, so the event says which occurrence it ends.
 void Nemesis::plan_end(std::uint32_t index, Duration after) {
-  const Actor& actor = actors_[index];
-  parts_.queue.plan_in(after, EventKind::FaultEnds, 0, index, actor.plan->is_rule() ? actor.occurrences : 0);
+  Actor& actor = actors_[index];
+  if (actor.plan->guide != nullptr) actor.awaited_end = ++actor.end_count;
+  parts_.queue.plan_in(after, EventKind::FaultEnds, 0, index, actor.awaited_end);
 }
 
 void Nemesis::trigger(std::uint32_t rule, HostId host, std::string clause) {
@@ -86,7 +87,12 @@ void Nemesis::trigger(std::uint32_t rule, HostId host, std::string clause) {
                        EventKind::FaultBegins, 0, rule, kAfterSignal);
 }
 
-void Nemesis::end_early(std::uint32_t rule) { plan_end(rule, {}); }
+void Nemesis::end_early(std::uint32_t fault, Range delay_ms) {
+  const Actor& actor = actors_[fault];
+  if (actor.stands)
+    parts_.queue.plan_in(actor.choices->millis("fault.ends_after", delay_ms, Quiet::Least),
+                         EventKind::FaultEnds, 0, fault, actor.awaited_end);
+}
 
 void Nemesis::end_all() { parts_.queue.plan_in({}, EventKind::FaultEnds, 0, kAllFaults, 0); }
 
@@ -127,9 +133,6 @@ void Nemesis::happens(const Event& event) {
     actor.is_armed = event.tag != kAfterSignal;
     return actor.is_armed ? void() : strike_by_rule(event.slot);
   }
-  if (actor.plan->is_rule() &&
-      (event.tag != actor.occurrences || std::exchange(actor.ended, event.tag) == event.tag))
-    return;
   if (event.kind == EventKind::FaultBegins && waits_for_burst(event.slot)) return;
   if (event.kind == EventKind::FaultBegins && actor.plan->guide != nullptr &&
       actor.plan->guide->delays_faults())
@@ -137,6 +140,8 @@ void Nemesis::happens(const Event& event) {
   if (event.kind == EventKind::FaultBegins)
     return actor.plan->waits_for_a_step() ? traps_.set(event.slot, *actor.plan, *actor.choices)
                                           : strike(event.slot);
+  if (event.tag != actor.awaited_end) return;
+  actor.awaited_end = 0;
   heal(actor);
   plan_next(event.slot, actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));
 }
@@ -145,11 +150,8 @@ void Nemesis::strike(std::uint32_t index) {
   Actor& actor = actors_[index];
   if (actor.plan->guide != nullptr && actor.plan->guide->is_quiet()) return plan_next(index, {});
   // Only what is certain is a default, so this choice lets the minimiser remove one fault of real programs.
-  if (actor.plan->guide != nullptr && !actor.choices->chance(kFaultStrikesLabel, 999'999)) {
-    const Duration lasts = actor.choices->millis("fault.lasts", actor.plan->lasts_ms, Quiet::Least);
-    if (!actor.plan->is_rule()) return plan_end(index, lasts);
-    return plan_next(index, lasts + actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));
-  }
+  if (actor.plan->guide != nullptr && !actor.choices->chance(kFaultStrikesLabel, 999'999))
+    return plan_end(index, actor.choices->millis("fault.lasts", actor.plan->lasts_ms, Quiet::Least));
   if (actor.plan->kind == FaultKind::CrashLoop) {
     if (crash_loop(index)) return;
     return plan_next(index, actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));

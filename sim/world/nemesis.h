@@ -78,8 +78,9 @@ class Nemesis final : private FaultControls {
     /// A rule waits for its signal, and then keeps it until the fault is due.
     bool is_armed = false;
     Traps::Catch signalled;
-    /// So many of a rule's occurrences have had the event that ends them.
-    std::uint64_t ended = 0;
+    /// The tag of the event that is to end it, and how many such tags it has had.
+    std::uint64_t awaited_end = 0;
+    std::uint64_t end_count = 0;
     /// Of one that leaves: the life that ends with it, and whether it led.
     std::uint64_t life = 0;
     bool did_lead = false;
@@ -96,7 +97,7 @@ class Nemesis final : private FaultControls {
   };
 
   void trigger(std::uint32_t rule, HostId host, std::string clause) override;
-  void end_early(std::uint32_t rule) override;
+  void end_early(std::uint32_t fault, Range delay_ms) override;
   void end_all() override;
 
   void strike(std::uint32_t index);

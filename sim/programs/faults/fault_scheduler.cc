@@ -10,6 +10,7 @@
 
 #include "core/base/check.h"
 #include "sim/linux/base/text.h"
+#include "sim/programs/plan/rules.h"
 
 namespace pawl::sim::external {
 namespace {
@@ -37,7 +38,9 @@ std::vector<FaultPlan> FaultScheduler::timed_plans() {
     if (timer == nullptr) continue;
     FaultPlan& plan = plans.emplace_back(timer->plan);
     plan.guide = this;
-    if (plan.is_rule()) add_rule(static_cast<std::uint32_t>(plans.size() - 1), plan);
+    const auto number = static_cast<std::uint32_t>(plans.size() - 1);
+    if (plan.is_rule()) add_rule(number, plan);
+    if (ends_after_failover(parts_.style, plan)) short_outages_.push_back(number);
     for (const std::uint32_t host : fault.target.hosts) plan.hosts.push_back(host + 1);
   }
   return plans;
@@ -114,6 +117,11 @@ void FaultScheduler::on_fault(const Occurrence& fault, Duration lasts, const std
     thread_signals_[host] = signal;
   else
     record_timed(fault.kind, fault.host, signal);
+}
+
+void FaultScheduler::on_failover() {
+  for (const std::uint32_t fault : short_outages_)
+    controls_->end_early(fault, *parts_.style.outage_after_failover_ms);
 }
 
 void FaultScheduler::on_thread_stop(std::uint32_t host) {

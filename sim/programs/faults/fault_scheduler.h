@@ -92,7 +92,9 @@ class FaultScheduler final : public FaultGuide {
   void on_thread_stop(std::uint32_t host);
   /// Lets the rule with this number among the world's faults strike. `what` follows the name of the host.
   void trigger(std::uint32_t rule, std::uint32_t host, const std::string& what);
-  void end_early(std::uint32_t rule) { controls_->end_early(rule); }
+  void end_early(std::uint32_t rule) { controls_->end_early(rule, {}); }
+  /// Another server has taken the lead.
+  void on_failover();
 
   // The clients of a workload ask these.
   const FaultLoad& load() const { return load_; }
@@ -211,6 +213,8 @@ class FaultScheduler final : public FaultGuide {
   std::vector<Rule> rules_;
   SignalCensus signals_{parts_.cluster.server_count};
   bool draws_signals_ = false;
+  /// The numbers of the world's faults that end soon after a failover.
+  std::vector<std::uint32_t> short_outages_;
   /// By host, the signal that its latest StopThread has followed.
   std::map<std::uint32_t, std::string> thread_signals_;
   /// Of the world's faults that have ended.

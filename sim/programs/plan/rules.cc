@@ -77,10 +77,16 @@ void draw_rules(const Cluster& cluster, RunStyle& style, PlainPlan& plan, Stream
       std::min({scale_ms, longest_ms * 2 / 3, has_fixed_length ? in_ms(plan.span.faults) / 3 : scale_ms});
   style.scale = milliseconds(scale_ms);
 
+  // A pause that is too short for the old leader to catch up leaves the logs unequal for the next election.
+  const Range pause_ms =
+      choices.chance("rules.have_no_pause", 350'000) ? Range{1, 100} : tenths(scale_ms, 2, 12);
+  if (choices.chance("rules.end_at_failover", 750'000))
+    style.outage_after_failover_ms =
+        choices.chance("rules.end_at_once", 400'000) ? Range{0, 50} : tenths(scale_ms, 1, 6);
   std::vector<FaultPlan> faults;
   const auto add_recurring = [&](FaultKind kind) {
     faults.push_back({.kind = kind,
-                      .every_ms = tenths(scale_ms, 2, 12),
+                      .every_ms = faults.empty() ? pause_ms : tenths(scale_ms, 2, 12),
                       .lasts_ms = tenths(scale_ms, 12, 22),
                       .leader_ppm = 750'000,
                       .cuts_one_host = true});
@@ -88,7 +94,7 @@ void draw_rules(const Cluster& cluster, RunStyle& style, PlainPlan& plan, Stream
   add_recurring(draw_from("rules.outage", kOutageKinds, choices));
   if (choices.chance("rules.have_partial_fault", 600'000))
     add_recurring(draw_from("rules.partial_fault", kPartialKinds, choices));
-  for (const std::uint64_t ppm : {850'000U, 450'000U, 200'000U})
+  for (const std::uint64_t ppm : {950'000U, 450'000U, 200'000U})
     if (FaultPlan rule = draw_rule(scale_ms, choices); choices.chance("has_rule", ppm))
       faults.push_back(std::move(rule));
   for (std::uint32_t place = kFirstPlace; FaultPlan & fault : faults) {
@@ -109,6 +115,12 @@ void draw_rules(const Cluster& cluster, RunStyle& style, PlainPlan& plan, Stream
                                                             : RunStyle::Load::AroundFaults;
 }
 
+/// A stopped thread cannot be woken, and a killed process has its own time to start again.
+bool ends_after_failover(const RunStyle& style, const FaultPlan& fault) {
+  return style.outage_after_failover_ms && fault.place >= kFirstPlace &&
+         (fault.kind == Partition || fault.kind == StopProcess || fault.kind == HungDisk);
+}
+
 std::string rules_text(const RunStyle& style, const PlainPlan& plan) {
   std::string text = style.failover ? fmt::format("a failover takes {} ms", in_ms(*style.failover))
                                     : std::string("no failover has shown");
@@ -118,6 +130,8 @@ std::string rules_text(const RunStyle& style, const PlainPlan& plan) {
                                           range_text(fault.delay_ms))
                             : fmt::format(", with pauses of {}", range_text(fault.every_ms));
   }
+  if (style.outage_after_failover_ms && style.failover)
+    text += fmt::format("; outages end {} after a failover", range_text(*style.outage_after_failover_ms));
   return text;
 }
 

@@ -11,6 +11,9 @@ namespace pawl::sim::external {
 /// Replaces the faults of the plan, apart from the scenario's own rules, and completes the style.
 void draw_rules(const Cluster& cluster, RunStyle& style, PlainPlan& plan, Stream& choices);
 
+/// Whether RunStyle::outage_after_failover_ms applies to this fault.
+bool ends_after_failover(const RunStyle& style, const FaultPlan& fault);
+
 /// Describes the failover time and the faults of such a run, in one line.
 std::string rules_text(const RunStyle& style, const PlainPlan& plan);
 

@@ -37,6 +37,8 @@ struct RunStyle {
   std::optional<Duration> failover{};
   /// The lengths of the faults are multiples of this.
   Duration scale{};
+  /// If this is set, an outage ends so long after another server has shown that it leads.
+  std::optional<Range> outage_after_failover_ms{};
   /// Sites of the disk and of requests are signals too, which takes time.
   bool watches_sites = false;
   /// Half of the clients read from a server while it is cut off or stopped.

@@ -161,8 +161,10 @@ RoleStep Role::step(Now now) {
           {Obligation::Kind::Rule, std::string(kElectionSafetyRule.name)},
           {std::string(kElectionSafetyRule.name), fmt::format("two leaders of term {}: {} and {}", term,
                                                               run_.cluster.hosts[first].name, setup_.name)});
+  const std::uint64_t failovers_before = run_.leaders.failover_count();
   if (step_.host.leads == true)
     run_.leaders.on_lead(run_.cluster.group_of(index_), index_, run_.now() >= run_.faults.begin());
+  if (run_.leaders.failover_count() > failovers_before) run_.faults.on_failover();
   if (step_.host.leads == false) run_.leaders.on_resign(index_);
   return std::exchange(step_, {});
 }

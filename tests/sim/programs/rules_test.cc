@@ -14,7 +14,7 @@ using testing::IsEmpty;
 
 struct RecordedControls final : FaultControls {
   void trigger(std::uint32_t, HostId, std::string clause) override { clauses.push_back(std::move(clause)); }
-  void end_early(std::uint32_t) override { ++early_ends; }
+  void end_early(std::uint32_t, Range) override { ++early_ends; }
   void end_all() override {}
 
   std::vector<std::string> clauses;
