@@ -260,7 +260,7 @@ class Quick(Requests):
         for fault, says in (('kind: CRASH aim_at: "request"', "requires KILL_PROCESS, PAUSE, RESET or HOLD_MESSAGES"),
                             ('kind: RESET aim_at: "site"', "requires CRASH, "),
                             ('kind: PAUSE aim_at: ["request", "now"]', "cannot be combined"),
-                            ("kind: HOLD_MESSAGES", 'needs aim_at: "request"')):
+                            ('kind: PAUSE at_message: "vote"', "real servers have at_log")):
             with self.subTest(fault):
                 self.ledger("marks-last", f"fault {{ {fault} }}")
                 self.sim("run s.textproto", (), 65, says)
