@@ -50,8 +50,8 @@ void plan_failover_trial(PlainPlan& plan) {
 void FailoverTrial::advance() {
   if (run_.now() < run_.faults.begin() + milliseconds(1) || run_.now() < next_stop_at_) return;
   if (stopped_at_ != kSimNever) return watch_stop();
-  if (measured_count_ == kMeasurements || stop_count_ == kStopsMax || !stop_next_member())
-    run_.record.give_up("the trial is over");
+  is_over_ = is_over_ || measured_count_ == kMeasurements || stop_count_ == kStopsMax || !stop_next_member();
+  if (is_over_) run_.record.give_up("the trial is over");
 }
 
 /// Returns false if there is nothing more to try.

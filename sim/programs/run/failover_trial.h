@@ -24,6 +24,7 @@ class FailoverTrial {
 
   /// Takes the next step while the drivers run. The run is given up once the trial is over.
   void advance();
+  bool is_over() const { return is_over_; }
   /// The longest of the failovers that have shown.
   std::optional<Duration> result() const { return longest_; }
 
@@ -40,6 +41,7 @@ class FailoverTrial {
   std::uint64_t failovers_before_ = 0;
   std::uint32_t stop_count_ = 0;
   std::uint32_t measured_count_ = 0;
+  bool is_over_ = false;
   std::optional<Duration> longest_;
 };
 

@@ -497,7 +497,9 @@ Duration measure_failover(const PlainScenario& scenario, const Cluster& cluster,
   const std::string text = std::to_string(ms);
   image.contents[FileId{1}].resize(text.size());
   image.contents[FileId{1}].write(0, text);
-  if (!recorder.has_fresh_input()) cached.store(image, recorder.inputs());
+  // A trial that the machine has cut short, as for lack of space, may end otherwise next time.
+  const bool is_complete = plan.run->failovers.is_over() || plan.run->record.events().end.unsupported.empty();
+  if (is_complete && !recorder.has_fresh_input()) cached.store(image, recorder.inputs());
   return milliseconds(ms);
 }
 
