@@ -86,12 +86,17 @@ class Examples(unittest.TestCase):
 
     @unittest.skipUnless(platform.machine() == "x86_64", "external nodes need x86-64")
     def test_the_bugs_in_the_readme_are_found(self):
-        init, run = re.findall(r"(?m)^build/release/bin/([^#\n]+)", blocks(read(README), "sh")[0])
+        init, run, minimize, look = re.findall(r"(?m)^build/release/bin/([^#\n]+)",
+                                               "\n".join(blocks(read(README), "sh")[:2]))
         with tempfile.TemporaryDirectory() as directory:
             self.check(Example(init), pathlib.Path(directory))
             # How the loss shows depends on the programs' versions.
-            self.check(Example(f"{run} --no-evidence", output_pattern="(?s:.*VIOLATION .*)", exit_code=1),
+            self.check(Example(run, output_pattern="(?s:.*VIOLATION .*)", exit_code=1), pathlib.Path(directory))
+            [failure] = pathlib.Path(directory).glob("pawl-failures/*/")
+            minimize, look = (it.replace("redis-server-1", failure.name) for it in (minimize, look))
+            self.check(Example(f"{minimize} --runs 8", output_pattern="(?s:.*The run has .*)", exit_code=1),
                        pathlib.Path(directory))
+            self.check(Example(look, output_pattern=r"(?s:.*\d+\s*)"), pathlib.Path(directory))
         [command] = re.findall(r"`(pawl-sim run [^`]+)`", prose(read(README)))
         # Shrinking is slow, and python3 may be a version manager's script.
         command = command.replace("--minimize", "--no-evidence").replace("python3", f"{sys.executable} -S")

@@ -288,13 +288,13 @@ void write_scenario_for(const std::vector<std::string>& command, const InitReque
       client += fmt::format(" --port {}", port);
     if (shipped->name == "postgres" && !client.contains("--user")) client += server->client_arguments;
   }
-  files.emplace(
-      scenario,
-      fmt::format(
-          "title: {:?}\n{}{}# Seeds differ: some are calm and busy, some have one long outage, and most have "
-          "a storm of\n# power cuts, kills, partitions, pauses and disk faults.\nall_faults: true\n",
-          single_line(server->name) + " under all faults", server_block(*server, request, port),
-          driver_block(client, request.workload, client_files)));
+  files.emplace(scenario, fmt::format("title: {:?}\n{}{}# Seeds differ: some are calm and busy, some have "
+                                      "one long outage, some have faults "
+                                      "that follow the logs,\n# and the rest have a storm of power cuts, "
+                                      "kills, partitions, pauses and disk faults.\nall_faults: true\n",
+                                      single_line(server->name) + " under all faults",
+                                      server_block(*server, request, port),
+                                      driver_block(client, request.workload, client_files)));
   write_new_files(files);
   print_next_step(scenario);
 }
