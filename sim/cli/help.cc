@@ -53,7 +53,7 @@ constexpr auto kVerbExamples = std::to_array<VerbExample>({
     {"replay", "crashes.textproto --seed 9"},
     {"minimize", "pawl-failures/crashes-9 --save small.textproto"},
     {"cause", "pawl-failures/crashes-9"},
-    {"exec", "pawl-failures/shop-5 --at 7.2s db -- psql -c 'select * from charges'"},
+    {"exec", "pawl-failures/shop-5 --at 7.2s db -- psql -c 'table charges'"},
     {"gdb", "pawl-failures/shop-5 --at 7.2s worker"},
     {"hash", "crashes.textproto --seed 1 --runs 10"},
     {"test", "-w broadcast --bin broadcast.rb --node-count 5 --time-limit 20", "--bin"},

@@ -55,7 +55,9 @@ class Costs(ServerTest):
         count = len(WAYS_TO_STORE)
         self.scenario(server("stored_pages", "truncate -s 1M pages"), driver("import time; time.sleep(3)"), CUTS,
                       faults_ms=250 * count, warmup_ms=100)
-        (self.directory / "quiet.txt").write_text("sparse\n" + "".join(f"knobs full_length {n} 1\n" for n in range(3)))
+        (self.directory / "quiet.txt").write_text(
+            "sparse\n" + "".join(f"knobs full_length {n} 1\n" for n in range(3))
+            + "".join(f"fault.crash.1 fault.strikes {n} 1\n" for n in range(2 * count)))
         trace = self.sim("replay s.textproto --choices quiet.txt --no-evidence")
         starts = re.findall(r"log: has (\d+) (\S+)", trace)[:count + 1]
         self.assertEqual([(str(done), "x" * done + "-" * (2 * count - done)) for done in range(count + 1)], starts)

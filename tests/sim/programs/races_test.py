@@ -101,7 +101,7 @@ class Quick(RaceTest):
                 self.failing_seed(f"{self.scenario('lost_update', built(name, flags=flags))} --runs 80", "SIGABRT")
         self.fails("-w unique-ids --node-count 1 --concurrency 4 --rate 200 --time-limit 1 --runs 40 --minimize",
                    [str(built("ids", HERE / "races/ids.c"))],
-                   r"issued twice.* in answer \(ids.c:\d+\), while thread \d+ served ")
+                   r"issued twice.* in answer \(ids.c:\d+\), while threads? [\d, ]+ served ")
 
     def test_the_share_of_seeds_and_the_aim(self):
         scenario = self.scenario("handled_trap")
