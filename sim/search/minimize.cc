@@ -233,8 +233,9 @@ class Minimizer {
     for (auto& [stream, choices] : patient.streams) choices.erase({kSkipsFinalWait, 0});
     if (patient.size() == smallest_.size()) return true;
     auto run = record_prefix(trials_, trial_of(std::move(patient)), smallest_, kEventsMax);
-    if (run) smallest_ = *std::move(run);
-    return run.has_value();
+    if (!run) return false;
+    smallest_ = *std::move(run);
+    return true;
   }
 
   const MinimizeSettings& settings_;
