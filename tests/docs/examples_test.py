@@ -96,7 +96,8 @@ class Examples(unittest.TestCase):
             minimize, look = (it.replace("redis-server-1", failure.name) for it in (minimize, look))
             self.check(Example(f"{minimize} --runs 8", output_pattern="(?s:.*The run has .*)", exit_code=1),
                        pathlib.Path(directory))
-            self.check(Example(look, output_pattern=r"(?s:.*\d+\s*)"), pathlib.Path(directory))
+            self.check(Example(look, output_pattern=r"(?s:.*\(integer\) \d+\s*)"), pathlib.Path(directory),
+                       REDIS_PORT="6379")
         [command] = re.findall(r"`(pawl-sim run [^`]+)`", prose(read(README)))
         # Shrinking is slow, and python3 may be a version manager's script.
         command = command.replace("--minimize", "--no-evidence").replace("python3", f"{sys.executable} -S")

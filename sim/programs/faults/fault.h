@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "sim/base/event_queue.h"
 #include "sim/programs/plan/actions.h"
 #include "sim/run/site_faults.h"
 #include "sim/scenario/plan.h"

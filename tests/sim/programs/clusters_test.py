@@ -93,7 +93,8 @@ class Kinds(ClusterTest):
 
     def test_outages_fit_into_a_length_that_is_set(self):
         self.scenario("all_faults: true mix { calm_percent: 0 }", hosts=1, driver="count: 1 interval_ms: 1000")
-        self.summary("--runs 8 --time-limit 12", says=r"in 8 runs \(\d with a long outage, \d with a storm, \d with rules\)")
+        self.summary("--runs 8 --time-limit 12",
+                     says=r"in 8 runs \(\d with a long outage, \d with a storm, \d with rules\)")
         self.assertNotIn("outage", self.summary("--runs 8 --time-limit 2"))
 
     def test_paced_faults_leave_the_service_time(self):
@@ -139,7 +140,8 @@ class Defaults(ClusterTest):
         self.scenario("all_faults: true", mode="faulty", server=BY_LOG)
         self.fails("s.textproto --runs 40", (), "twice|duplicate")
         self.scenario("all_faults: true", server=BY_LOG)
-        self.summary("--runs 40", says=r"\d calm, \d+ with a long outage, \d+ with a storm, \d+ with rules\); \d+ failovers")
+        self.summary("--runs 40",
+                     says=r"\d calm, \d+ with a long outage, \d+ with a storm, \d+ with rules\); \d+ failovers")
 
 
 def action(host, command, fields):

@@ -137,7 +137,8 @@ class Minimal(ImageTest):
     def check_faults(self, kind):
         self.write_third_start(kind)
         self.sim("run s.textproto --seed 1 --rerun-every 0", code=1)
-        self.assertGreater(len(json.loads((self.directory / "pawl-failures/s-1/failure.json").read_text())["faults"]), 6)
+        record = json.loads((self.directory / "pawl-failures/s-1/failure.json").read_text())
+        self.assertGreater(len(record["faults"]), 6)
         output = self.sim("minimize pawl-failures/s-1 --runs 20 --jobs 1", code=1,
                           says=r"The run has 2 faults.*:\n(  At [\d.]+ s, \w+ gets crash for \d+ ms\n){2}")
         self.sim(re.findall(r"replay: \S+ (.*)", output)[-1] + " --quiet --keep kept", code=1, says="a third start")
