@@ -64,7 +64,8 @@ class Leaders(ClusterTest):
     def test_a_fault_that_cannot_strike_says_so(self):
         self.scenario(fault("ISOLATE_LEADER", 100, 10), 'fault { kind: CRASH aim_at: "site" }',
                       "span { faults_ms: 500 } faults_min: 0", hosts=1)
-        self.summary(says="; faults at sites cannot strike, .*; isolate-leader cannot strike, because it needs two")
+        self.summary(code=2,
+                     says="; faults at sites cannot strike, .*; isolate-leader cannot strike, because it needs two")
 
     def test_an_empty_sign_is_refused(self):
         self.refuses("leader: give a part of one line", server="leader {}")

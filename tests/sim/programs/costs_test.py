@@ -194,7 +194,7 @@ class Slow(ServerTest):
         self.assertLessEqual(history.read_text().count(":invoke"), 10)
         self.sim(re.findall(r"replay: \S+ (.*)", output)[-1], code=1, says="not linearizable")
         seed = re.search(r"VIOLATION seed (\d+)", output)[1]
-        self.sim(f"cause redis-server.textproto --seed {seed} --jobs 1", code=1, says="Most seeds fail in this way")
+        self.sim(f"cause redis-server.textproto --seed {seed} --jobs 1", code=1, says=r"It rises from \d+ % to")
 
 
 if __name__ == "__main__":

@@ -162,7 +162,8 @@ TEST(TimedFaults, ReachTheWorldWithTheirTargetsAndAreRecorded) {
   run.begin_faults();
   const SimTime first = run->now();
   plans[0].guide->on_fault({FaultKind::Pause, HostId{4}, first}, {}, {});
-  plans[0].guide->on_fault({FaultKind::Pause, HostId{1}, first + seconds(1)}, {}, {});
+  run.wait(seconds(1));
+  plans[0].guide->on_fault({FaultKind::Pause, HostId{1}, run->now()}, {}, {});
   EXPECT_EQ(run->faults.first_interruption(), first);
   EXPECT_EQ(run->record.events().faults.at(0).text, "db got pause");
 }
