@@ -175,7 +175,7 @@ class Minimal(ImageTest):
         self.assertTrue((self.directory / "pawl-failures/s-1-minimal/cause.json").exists())
 
     def test_a_replica_that_is_only_slow_is_no_smaller_failure(self):
-        # Without a fault the reads are stale until 12 s, and after one for ever.
+        # Without a fault the reads are stale for the first 12 s. After a fault they stay stale permanently.
         self.set_server("", "if again or time.monotonic() - began < 12: answer = 'stale' if f == 'read' else 'serve'",
                         "fault { kind: KILL_PROCESS every_ms { min: 600 max: 900 } }")
         self.sim("minimize s.textproto --runs 16 --jobs 1 --no-evidence --save saved.textproto", code=1,
