@@ -39,11 +39,9 @@ std::string sentence_of_fault(const Story& story, const Story::Fault& fault) {
                            : fault.host <= names.size() ? std::string(names[fault.host - 1U])
                                                         : fmt::format("n{}", fault.host);
   const std::int64_t ms = fault.to == kSimNever ? 0 : (fault.to - fault.from).ns / milliseconds(1).ns;
-  std::string_view detail = fault.detail;
-  if (detail.starts_with(host + ", ")) detail.remove_prefix(host.size() + 2);
   return single_line(fmt::format("{}, {} gets {}{}{}{}", time_prefix(fault.from), host, fault.name,
-                                 ms == 0 ? "" : fmt::format(" for {} ms", ms), detail.empty() ? "" : ", ",
-                                 detail));
+                                 ms == 0 ? "" : fmt::format(" for {} ms", ms),
+                                 fault.detail.empty() ? "" : ", ", fault.detail));
 }
 
 std::string shortened(const std::string& text) {

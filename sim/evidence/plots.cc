@@ -89,7 +89,7 @@ class Plot {
       shapes_ +=
           fmt::format(R"(<rect x="{:.1f}" y="{}" width="{:.1f}" height="{}"><title>{} {}</title></rect>)",
                       from, kTop, std::max(1.0, to_x(seconds_at(fault.to)) - from), kBottom - kTop,
-                      fault.name, html_text(fault.detail));
+                      fault.name, html_text(fault.label()));
     }
     if (!story.faults().empty()) legend_ += "<span style='color:var(--fault)'>&#9632;</span> fault &nbsp; ";
   }

@@ -158,7 +158,7 @@ void add_standings(Json& json, const Story& story) {
     json.add(micros(it.from));
     json.add(micros(it.to));
     json.add(it.name);
-    json.add(std::string_view(it.detail));
+    json.add(std::string_view(it.label()));
     for (const Story::Link& link : it.cuts) json.row(std::uint64_t{link.from}, std::uint64_t{link.to});
     json.close(']');
   });

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -63,7 +64,7 @@ std::string slow_step_text(const Worker::Outcome& outcome) {
 /// Only the kernel sends SIGKILL unasked.
 bool lacked_memory(const Worker::Outcome& outcome) {
   return !outcome.has_timed_out &&
-         (outcome.death.ends_with("SIGKILL") || outcome.standard_error.contains("what():  std::bad_alloc"));
+         (outcome.fatal_signal == SIGKILL || outcome.standard_error.contains("what():  std::bad_alloc"));
 }
 
 RunResult empty_result(std::uint64_t seed) {

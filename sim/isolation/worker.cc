@@ -224,6 +224,7 @@ Worker::Outcome Worker::run(std::string_view request, const Limits& limits) {
   // A worker that was killed while idle leaves the request unread.
   if (outcome.output == request) outcome.output.clear();
   outcome.death = death_text(end);
+  if (end.kind == Packet::Kind::Killed) outcome.fatal_signal = end.value;
   return outcome;
 }
 

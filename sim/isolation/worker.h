@@ -53,6 +53,8 @@ class Worker {
     std::string standard_error;
     /// How the process ended, such as "killed by SIGSEGV"; empty if it completed the job.
     std::string death;
+    /// The signal that has killed the process, or 0.
+    int fatal_signal = 0;
     bool has_timed_out = false;
     /// The job was abandoned at the caller's request.
     bool was_stopped = false;

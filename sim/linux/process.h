@@ -24,8 +24,6 @@ inline constexpr std::uint64_t kProgramDescriptors = 4096;
 inline constexpr std::int64_t kNoDeadline = INT64_MAX;
 /// Where a program that is not on a NetworkedHost finds its working directory.
 inline constexpr std::string_view kNodeDirectory = "/pawl-node";
-/// The start of the Gap of a program that has tried to change a real file.
-inline constexpr std::string_view kOutsideWriteGap = "writing outside the simulated disk";
 /// A write to this descriptor is a report whose index follows those of ProcessSetup::report_paths. It works
 /// even if the process can open no more files.
 inline constexpr int kReportDescriptor = -7777;
@@ -161,7 +159,10 @@ struct Gap {
   std::string program;
   /// Such as "inotify_init1" or "/proc/self/statm".
   std::string what;
-  bool operator==(const Gap&) const = default;
+  /// The program has tried to change a real file. This follows from `what`.
+  bool is_outside_write = false;
+
+  bool operator==(const Gap& other) const { return program == other.program && what == other.what; }
 };
 
 /// A process has died of SIGSEGV, SIGBUS, SIGILL, SIGFPE or SIGABRT, which no other process had sent.
@@ -203,6 +204,8 @@ struct ProcessOutput {
   bool is_endless = false;
   /// Valid with `end`. As in a shell, 128 is added to the number of a signal.
   int exit_code = 0;
+  /// It is valid with `end`, and tells a death by a signal from an exit with the same code.
+  bool was_killed = false;
   /// Valid with `end`. The first process ended while others were running.
   bool has_left_processes = false;
   std::vector<FatalSignal> fatal_signals;

@@ -193,6 +193,7 @@ ProcessOutput Supervisor::step(std::int64_t monotonic, std::int64_t wall) {
   output.wake_at = wake_at;
   if (is_of_user_) output.input_wait = input_wait();
   output.exit_code = kernel_.processes.exit_code();
+  output.was_killed = kernel_.processes.was_killed();
   output.gaps = threads_.take_gaps();
   calls_.move_to(output);
   crashes_.move_to(output);

@@ -72,7 +72,10 @@ std::string count_suffix(const checker::Result& result) {
 }
 
 /// A workload's element 65 travels as 65-LETTERS.
-std::vector<std::string> forms_of_element(const std::string& number) { return {number + '-', number}; }
+std::vector<std::string> forms_of_element(std::int64_t number) {
+  return {fmt::format("{}-", number), std::to_string(number)};
+};
+}
 
 /// Returns the element that the counterexample is about, if its operations have one.
 std::vector<std::string> values_at_fault(const checker::History& history, const checker::Result& result) {
@@ -80,14 +83,16 @@ std::vector<std::string> values_at_fault(const checker::History& history, const 
     for (const std::uint32_t index : part.core)
       for (const checker::Value& value :
            {history.operations[index].argument, history.operations[index].result}) {
-        if (const auto* number = value.integer()) return forms_of_element(std::to_string(*number));
+        if (const auto* number = value.integer()) return forms_of_element(*number);
         if (value.text() != nullptr && !value.text()->empty()) return {*value.text()};
       }
-  // The only call of a duplicate is a read of all elements, and the reason begins with the one at fault.
-  const std::size_t end = result.reason.find_first_not_of("0123456789");
-  if (end == 0 || end == std::string::npos || !result.reason.substr(end).starts_with(" appears twice"))
-    return {};
-  return forms_of_element(result.reason.substr(0, end));
+  // The only call of a duplicate is a read of all elements, so its tally must name the one at fault.
+  const auto wrong = std::ranges::find_if(result.tallies, [](const checker::Tally& tally) {
+    return tally.weight == checker::Weight::Wrong && tally.count > 0;
+  });
+  if (wrong == result.tallies.end() || wrong->word != "duplicated") return {};
+  const auto* number = wrong->first.front().integer();
+  return number != nullptr ? forms_of_element(*number) : std::vector<std::string>();
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "sim/base/event_queue.h"
@@ -94,6 +95,10 @@ class Story {
     /// May be empty.
     std::string detail{};
     std::vector<Link> cuts{};
+    /// The name of the host, if the pages show it before the detail.
+    std::string shown_host{};
+
+    std::string label() const { return shown_host.empty() ? detail : shown_host + ", " + detail; }
   };
   /// Something that a host or the run did at one moment.
   struct Moment {
@@ -138,6 +143,8 @@ class Story {
   void fault_began(SimTime at, std::uint64_t fault, HostNumber host, std::string_view name);
   void fault_explained(std::uint64_t fault, std::string detail, std::vector<Link> cuts);
   void fault_ended(SimTime at, std::uint64_t fault);
+  /// Adds a fault whose end is known when it begins.
+  void add_fault(Fault fault) { faults_.push_back(std::move(fault)); }
   void happened(SimTime at, HostNumber host, std::string text);
   /// The run is over: what still stands, stood until now, and these are the calls of its clients.
   void ended(SimTime at, std::vector<Call> calls);

@@ -343,7 +343,9 @@ void Paths::refuse_change(Thread& thread, std::size_t path_index) const {
                       "new name, which then lies on its own disk",
                       path->path, argument));
   // On Linux the program might be allowed to, so this is a gap of the simulator.
-  thread.decline(EROFS, std::string(kOutsideWriteGap) + (path ? ", to " + visible_path(path->path) : ""));
+  thread.decline(EROFS,
+                 "writing outside the simulated disk" + (path ? ", to " + visible_path(path->path) : ""));
+  thread.group->gaps->back().is_outside_write = true;
 }
 
 std::expected<CallPath, int> Paths::follow_links(Thread& thread, CallPath path) {

@@ -213,6 +213,7 @@ void Processes::end_process(Group& group, int status, const Thread* reaped) {
 
 void Processes::set_end(int status) {
   end_ = end_text(status);
+  was_killed_ = !WIFEXITED(status);
   exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 

@@ -61,6 +61,7 @@ class Processes {
   /// As ProcessOutput::end. When the first process ends, all do, unless the program keeps its background.
   const std::string& end() const { return end_; }
   int exit_code() const { return exit_code_; }
+  bool was_killed() const { return was_killed_; }
 
  private:
   void end_process(Group& group, int status, const Thread* reaped);
@@ -78,6 +79,7 @@ class Processes {
   std::optional<int> child_status_;
   std::string end_;
   int exit_code_ = 0;
+  bool was_killed_ = false;
 };
 
 }  // namespace pawl::sim::external

@@ -49,7 +49,10 @@ class LoneCommand {
   /// Such as "exited with status 1"; empty while it runs.
   const std::string& end() const { return end_; }
   bool has_succeeded() const { return !end_.empty() && exit_code_ == 0; }
-  int exit_code() const { return exit_code_; }
+  /// Whether it has caught the signal, and then exited with the status that a shell gives for it.
+  bool has_exited_for(int signal) const {
+    return !end_.empty() && !was_killed_ && exit_code_ == 128 + signal;
+  }
   bool has_printed() const { return has_printed_; }
   bool has_called_others() const { return has_called_others_; }
   const ContainerFiles& container_files() const { return container_root_->files(); }
@@ -70,6 +73,7 @@ class LoneCommand {
     has_printed_ = has_printed_ || !output->process.standard_output.empty();
     end_ = output->process.end;
     exit_code_ = output->process.exit_code;
+    was_killed_ = output->process.was_killed;
   }
 
   /// Sends the stop signal at once, however long the command has meant to wait.
@@ -112,6 +116,7 @@ class LoneCommand {
   HostRecord record_;
   std::string end_;
   int exit_code_ = 0;
+  bool was_killed_ = false;
   bool has_printed_ = false;
   bool has_called_others_ = false;
 };
@@ -157,9 +162,7 @@ DiskImage run_first_start(const HostSet& cluster, std::uint32_t index, InputReco
     const Duration deadline = command.elapsed() + std::min(host.container->stop_time, kTrialTime);
     while (command.end().empty() && command.elapsed() < deadline) command.step();
     // A JVM reports the signal although it has shut down in order.
-    const bool has_handled_signal =
-        command.exit_code() == 128 + host.container->stop_signal && command.end().starts_with("exited");
-    if (!command.has_succeeded() && !has_handled_signal) return {};
+    if (!command.has_succeeded() && !command.has_exited_for(host.container->stop_signal)) return {};
     command.sync();
   }
   image.applied_changes.clear();

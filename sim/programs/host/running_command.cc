@@ -78,7 +78,7 @@ RunningCommand::Output RunningCommand::step(std::int64_t now, std::int64_t wall)
   for (const std::string& line : output.log)
     if (const std::string_view limit = shell_limit_in(line); !limit.empty()) own_limit_ = limit;
   for (const Gap& gap : raw.gaps)
-    if (output_is_ == OutputIs::Bytes && gap.what.starts_with(kOutsideWriteGap))
+    if (output_is_ == OutputIs::Bytes && gap.is_outside_write)
       own_limit_ = "a node cannot change real files; let it write below its working directory or /tmp";
   // A program that goes on to wait has got over the limit. One that only computes wakes again within 2 ms.
   if (!is_last && wake_at_ > now + milliseconds(2).ns) own_limit_ = {};

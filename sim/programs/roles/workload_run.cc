@@ -30,12 +30,6 @@ constexpr Duration kProbePause = milliseconds(100);
 /// The figure that counts the cas calls that the checker does not see.
 constexpr std::string_view kOmittedFigure = "cas refused unconditionally";
 
-/// The generators put Maelstrom's code before the text of an error, but a client program has given none.
-std::string without_code(const std::string& error) {
-  const std::size_t colon = error.find(": ");
-  return error.starts_with("error ") && colon != std::string::npos ? error.substr(colon + 2) : error;
-}
-
 /// From the lines to and from a client program.
 ToldCall told_call(std::string client, const std::string& operation, const std::string& answer, SimTime now) {
   const Json asked = parse_object(operation).value_or(Json());
@@ -72,6 +66,7 @@ WorkloadSettings settings_of(const RunParts& run, const DriverWorkload& setup, c
       .may_clocks_jump = std::ranges::count(plan.faults, FaultKind::ClockJump, &FaultPlan::kind) > 0,
       .replica_count = setup.replica_count};
   settings.names = setup.servers;
+  settings.hides_error_codes = !run.cluster.nodes;
   if (run.cluster.nodes) settings.silence_advice = "--allow-silent-nodes permits that";
   settings.is_minimal = run.style.needs.are_listed();
   for (const std::string& server : setup.servers)
@@ -361,7 +356,6 @@ std::size_t WorkloadDriver::begin_operation(Operation operation) {
 
 void WorkloadDriver::end_operation(std::size_t call, Completion completion) {
   if (is_removed_) return;
-  if (workload_->protocol) completion.error = without_code(completion.error);
   workload_->run.service.on_call(name(),
                                  {.call = call,
                                   .end = completion.end,

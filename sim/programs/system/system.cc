@@ -349,31 +349,23 @@ void ProgramSystem::judge_after_checker(const Plan& plan, Findings& findings) {
     plan.run->record.add({Observation::Type::Met, {Obligation::Kind::History}});
 }
 
-/// Tells a fault that is not the world's, together with its end.
-void tell_fault(Trace& trace, HostId host, SimTime at, Duration lasts, std::string_view name,
-                const std::string& line, std::string detail) {
-  // The world counts its faults from 0.
-  constexpr std::uint64_t kFaultNumber = UINT64_MAX;
-  trace.line(at, host, line);
-  Story* const story = trace.story();
-  if (story == nullptr) return;
-  story->fault_began(at, kFaultNumber, number_of(host), name);
-  story->fault_explained(kFaultNumber, std::move(detail), {});
-  story->fault_ended(at + lasts, kFaultNumber);
-}
-
+/// Tells the faults that are not the world's, together with their ends.
 void tell_faults(Trace& trace, SimTime at, HostId id, const RoleStep& step) {
   const std::string host = host_name(trace.host_names(), id);
+  const auto tell = [&](const std::string& line, Story::Fault fault) {
+    trace.line(fault.from, id, line);
+    if (trace.story() != nullptr) trace.story()->add_fault(std::move(fault));
+  };
   for (const Hold& hold : step.holds) {
     const std::string text = hold_text(hold);
-    tell_fault(trace, id, SimTime{hold.at}, nanoseconds(hold.length), kHoldFaultName,
-               fmt::format("HOLD {} at {}", text, code_place_text(hold.name.place)), text);
+    tell(fmt::format("HOLD {} at {}", text, code_place_text(hold.name.place)),
+         {number_of(id), SimTime{hold.at}, SimTime{hold.at + hold.length}, kHoldFaultName, text});
   }
   for (const SiteHit& hit : step.site_faults)
-    tell_fault(trace, id, at, hit.lasts, name_of(hit.kind), fmt::format("gets {} {}", hit.name, hit.place),
-               host + ", " + hit.place);
+    tell(fmt::format("gets {} {}", hit.name, hit.place),
+         {number_of(id), at, at + hit.lasts, name_of(hit.kind), hit.place, {}, host});
   if (step.is_stopped_by_action)
-    tell_fault(trace, id, at, {}, "stop", "FAULT stop by an action", host + ", by an action");
+    tell("FAULT stop by an action", {number_of(id), at, at, "stop", "by an action", {}, host});
 }
 
 void ProgramSystem::tell_step(Trace& trace, SimTime at, HostId id, const Node& node,

@@ -12,13 +12,15 @@ namespace {
 
 constexpr Duration kRetryPause = milliseconds(500);
 
-Completion completion_of_error(std::int64_t code, const Json& body) {
+Completion completion_of_error(std::int64_t code, const Json& body, const WorkloadSettings& settings) {
   constexpr std::array<std::int64_t, 9> kDefinite{
       kNodeNotFound,    kNotSupported,     kTemporarilyUnavailable, kMalformedRequest,   kAborted,
       kKeyDoesNotExist, kKeyAlreadyExists, kPreconditionFailed,     kTransactionConflict};
   const Json& text = member(body, "text");
   return {.end = std::ranges::count(kDefinite, code) > 0 ? CallEnd::Refused : CallEnd::Unknown,
-          .error = fmt::format("error {}{}", code, text.is_string() ? ": " + text_of(text) : ""),
+          .error = settings.hides_error_codes
+                       ? text_of(text)
+                       : fmt::format("error {}{}", code, text.is_string() ? ": " + text_of(text) : ""),
           .is_condition_refused =
               code == kKeyDoesNotExist || code == kKeyAlreadyExists || code == kPreconditionFailed};
 }
@@ -58,7 +60,7 @@ Response ClientWorkload::request(Connection& connection, std::uint32_t node, Jso
   answers_ += answer->type != "error" || connection.has_server_replied(began) ? 1 : 0;
   Json reply = body_of(*answer);
   if (const auto code = integer_of(member(reply, "code")); code && answer->type == "error") {
-    Completion completion = completion_of_error(*code, reply);
+    Completion completion = completion_of_error(*code, reply, settings_);
     return {std::move(completion), std::move(reply)};
   }
   const std::string defect = defect_of(*answer, reply, message.type, field);

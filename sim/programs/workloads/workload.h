@@ -82,6 +82,8 @@ struct WorkloadSettings {
   bool separates_reads = false;
   /// While this says so, a set is read the less often the larger it is.
   std::function<bool()> reads_rarely = [] { return false; };
+  /// Client programs give no codes with their errors, so the history shows none.
+  bool hides_error_codes = false;
 
   bool is_replica(std::uint32_t node) const { return node + replica_count >= node_count; }
 };
