@@ -3,9 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <mutex>
 #include <set>
+#include <sstream>
 
+#include "checker/history/markup.h"
+#include "checker/history/value.h"
 #include "core/unicode/utf8.h"
 
 namespace pawl::sim {
@@ -59,6 +63,27 @@ std::string shell_word(std::string_view word) {
   std::string out = "'";
   for (const char c : word) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return out + "'";
+}
+
+std::string markup_text(std::string_view text) { return checker::markup_escaped(printable_text(text)); }
+
+std::string json_quoted(std::string_view text) {
+  std::string out;
+  checker::append_json(out, checker::Value::of(valid_utf8(text)));
+  return out;
+}
+
+std::string seconds_text(std::int64_t ns) {
+  return fmt::format("{}.{:03} s", ns / 1'000'000'000, ns / 1'000'000 % 1'000);
+}
+
+std::string digest_text(const Digest& digest) {
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
+std::vector<std::string> split_words(const std::string& text) {
+  std::istringstream in(text);
+  return {std::istream_iterator<std::string>(in), {}};
 }
 
 std::string_view intern(std::string_view name) {

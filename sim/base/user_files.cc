@@ -15,6 +15,7 @@
 
 #include "core/base/digest.h"
 #include "core/unicode/decoder.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {
@@ -120,8 +121,7 @@ std::string content_hash(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   while (file.read(piece.data(), std::ssize(piece)) || file.gcount() > 0)
     hasher.add(std::string_view(piece.data(), static_cast<std::size_t>(file.gcount())));
-  const Digest digest = hasher.finish();
-  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+  return digest_text(hasher.finish());
 }
 
 std::expected<std::string, std::string> read_input(const std::string& path, const InputKind& kind) {

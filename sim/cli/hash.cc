@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "sim/base/strings.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/options.h"
@@ -25,16 +26,14 @@ struct AskedToHash {
   Isolation isolation;
 };
 
-std::string hex(const Digest& digest) { return fmt::format("{:016x}{:016x}", digest.high, digest.low); }
-
 void tell_hash(const RunResult& result) {
-  if (!result.was_interrupted) fmt::print("{} {}\n", result.seed, hex(result.hash));
+  if (!result.was_interrupted) fmt::print("{} {}\n", result.seed, digest_text(result.hash));
 }
 
 void tell_checkpoint(const Checkpoint& at) {
   fmt::print("{} at {} us: {} {} trace {} states {} messages {} choices {}\n", at.events,
-             at.last.at.ns / 1'000, name_of(at.last.kind), at.last.node, hex(at.trace), hex(at.states),
-             hex(at.messages), hex(at.choices));
+             at.last.at.ns / 1'000, name_of(at.last.kind), at.last.node, digest_text(at.trace),
+             digest_text(at.states), digest_text(at.messages), digest_text(at.choices));
 }
 
 ExitCode verdict(std::uint64_t violations, std::uint64_t unknown) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "sim/base/strings.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -12,10 +14,7 @@ constexpr std::string_view kViolationMoment = "violation";
 
 /// It has at most nine digits, so that it cannot overflow as a number of seconds.
 std::optional<std::uint64_t> parse_moment_number(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.size() > 9 || error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return text.size() > 9 ? std::nullopt : parse_integer<std::uint64_t>(text);
 }
 
 std::optional<SimTime> parse_moment_time(std::string_view text) {
@@ -85,8 +84,7 @@ bool stops_at_moment(const RunSettings& settings) {
 }
 
 std::string moment_text(std::uint64_t step, SimTime at) {
-  const std::int64_t ms = at.ns / milliseconds(1).ns;
-  return fmt::format("step {} ({}.{:03} s)", step, ms / 1'000, ms % 1'000);
+  return fmt::format("step {} ({})", step, seconds_text(at.ns));
 }
 
 }  // namespace pawl::sim

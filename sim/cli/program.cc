@@ -14,6 +14,7 @@
 
 #include "checker/cli/decimal_options.h"
 #include "core/base/overloaded.h"
+#include "sim/base/strings.h"
 #include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/help.h"
@@ -28,10 +29,8 @@ CLI::Option* add_number(CLI::App& command, const Option& option, const Bounded<V
   CLI::Option* added = command.add_option(option.name, *number.place, option.about);
   // CLI11's own check would name the largest double, in 309 digits.
   const auto digits_alone = [](const std::string& word) {
-    std::uint64_t value = 0;
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), value);
-    const bool is_number = error == std::errc() && end == word.data() + word.size();
-    return is_number ? std::string() : "'" + word + "' is not a non-negative integer of 64 bits";
+    return parse_integer<std::uint64_t>(word) ? std::string()
+                                              : "'" + word + "' is not a non-negative integer of 64 bits";
   };
   if (std::is_integral_v<Value>) added->transform(checker::decimal_integer());
   if (std::is_integral_v<Value> && number.min == Value{} && number.max == std::numeric_limits<Value>::max())

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/strings.h"
 #include "sim/cli/campaign_progress.h"
 #include "sim/cli/complain.h"
 #include "sim/cli/each_site.h"
@@ -93,18 +94,12 @@ std::expected<AskedToRun, std::string> request_for(AskedToRun asked, const Scena
 
 /// Parses I/N. Shard 0 is shard N, so that jobs may count from 0 or from 1.
 std::optional<Shard> parse_shard(std::string_view text) {
-  const auto parse = [](std::string_view digits, std::uint64_t& number) {
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    return error == std::errc() && end == digits.data() + digits.size();
-  };
   const std::size_t slash = text.find('/');
-  Shard shard;
-  if (slash == std::string_view::npos || !parse(text.substr(0, slash), shard.index) ||
-      !parse(text.substr(slash + 1), shard.count))
-    return std::nullopt;
-  if (shard.count == 0 || shard.count > Shard::kCountMax || shard.index > shard.count) return std::nullopt;
-  if (shard.index == 0) shard.index = shard.count;
-  return shard;
+  if (slash == std::string_view::npos) return std::nullopt;
+  const auto index = parse_integer<std::uint64_t>(text.substr(0, slash));
+  const std::uint64_t count = parse_integer<std::uint64_t>(text.substr(slash + 1)).value_or(0);
+  if (!index || count == 0 || count > Shard::kCountMax || *index > count) return std::nullopt;
+  return Shard{*index == 0 ? count : *index, count};
 }
 
 /// The seeds of a scenario that this process runs.

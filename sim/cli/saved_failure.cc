@@ -131,7 +131,7 @@ std::string follow_named_failure(std::FILE* out, ScenarioFile& scenario, const I
   if (own.is_unsupported || own.was_interrupted || is_interrupted()) return {};
   const RunInputs inputs = scenario.origin.inputs();
   if (own.violation && is_sought(*own.violation)) {
-    const bool is_unchanged = hash_text(own) == record.hash && inputs == record.inputs;
+    const bool is_unchanged = digest_text(own.hash) == record.hash && inputs == record.inputs;
     scenario.origin.failure = is_unchanged ? RunOrigin::Failure::Unchanged : RunOrigin::Failure::Found;
     return {};
   }

@@ -94,10 +94,6 @@ FailureRecord record_of(const RecordJson& file) {
 
 }  // namespace
 
-std::string hash_text(const RunResult& result) {
-  return fmt::format("{:016x}{:016x}", result.hash.high, result.hash.low);
-}
-
 std::string failure_record_text(const Invocation& invocation, const RunResult& result, const Story& story,
                                 const ChoiceList* choices, const fs::path& folder) {
   std::vector<std::string> options = words_in(invocation.arguments);
@@ -129,7 +125,7 @@ std::string failure_record_text(const Invocation& invocation, const RunResult& r
       file["expect"] = expected->text();
   }
   file["faults"] = fault_sentences(story);
-  file["hash"] = hash_text(result);
+  file["hash"] = digest_text(result.hash);
   file["inputs"] = invocation.origin.inputs ? invocation.origin.inputs() : RunInputs();
   if (choices != nullptr) file["choices"] = to_text(*choices);
   return file.dump(2, ' ', false, RecordJson::error_handler_t::replace) + '\n';

@@ -32,8 +32,6 @@ struct FailureRecord {
   std::optional<ChoiceList> choices;
 };
 
-std::string hash_text(const RunResult& result);
-
 /// The text of the file for a run whose evidence goes into `folder`. `choices` is null if the seed makes it.
 std::string failure_record_text(const Invocation& invocation, const RunResult& result, const Story& story,
                                 const ChoiceList* choices, const std::filesystem::path& folder);

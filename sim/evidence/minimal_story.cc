@@ -16,11 +16,6 @@ constexpr std::size_t kFaultsShownMax = 10;
 constexpr std::size_t kCallsShownMax = 6;
 constexpr std::size_t kCallTextSizeMax = 70;
 
-std::string time_prefix(SimTime at) {
-  const std::int64_t ms = at.ns / milliseconds(1).ns;
-  return fmt::format("At {}.{:03} s", ms / 1'000, ms % 1'000);
-}
-
 std::string counted(std::size_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
@@ -39,7 +34,7 @@ std::string sentence_of_fault(const Story& story, const Story::Fault& fault) {
                            : fault.host <= names.size() ? std::string(names[fault.host - 1U])
                                                         : fmt::format("n{}", fault.host);
   const std::int64_t ms = fault.to == kSimNever ? 0 : (fault.to - fault.from).ns / milliseconds(1).ns;
-  return single_line(fmt::format("{}, {} gets {}{}{}{}", time_prefix(fault.from), host, fault.name,
+  return single_line(fmt::format("At {}, {} gets {}{}{}{}", seconds_text(fault.from.ns), host, fault.name,
                                  ms == 0 ? "" : fmt::format(" for {} ms", ms),
                                  fault.detail.empty() ? "" : ", ", fault.detail));
 }
@@ -56,8 +51,8 @@ std::vector<std::string> call_sentences(std::span<const Story::Call* const> call
     const auto last = std::find_if(first, calls.end(), [&](const Story::Call* other) {
       return other->request != call.request || other->answer != call.answer;
     });
-    sentences.push_back(fmt::format("{}, client {} calls {}: {}{}", time_prefix(call.from), call.process,
-                                    shortened(call.request),
+    sentences.push_back(fmt::format("At {}, client {} calls {}: {}{}", seconds_text(call.from.ns),
+                                    call.process, shortened(call.request),
                                     call.answer.empty() ? "no answer" : shortened(call.answer),
                                     last - first == 1 ? "" : fmt::format(" ({} times)", last - first)));
     first = last;
@@ -81,7 +76,6 @@ std::string story_lines(const Story& story) {
   const std::vector<const Story::Fault*> faults = faults_in_order(story);
   const std::size_t holds = story.faults().size() - faults.size();
   std::vector<const Story::Call*> calls;
-  calls.reserve(story.calls().size());
   for (const Story::Call& call : story.calls()) calls.push_back(&call);
   std::ranges::sort(calls, {}, [](const Story::Call* call) { return std::pair(call->from.ns, call); });
 

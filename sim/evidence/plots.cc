@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "checker/history/markup.h"
 #include "sim/base/strings.h"
 
 namespace pawl::sim {
@@ -29,8 +28,6 @@ td, th { padding: 1px 20px 1px 0; text-align: right; } td:first-child, th:first-
 constexpr std::array kSeriesColours{"#3b82d6", "#d9822b", "#d64550", "#2a9d63", "#9467d8", "#1fa3a8"};
 /// By CallEnd.
 constexpr std::array kOutcomeNames{"succeeded", "failed", "outcome unknown"};
-
-std::string html_text(std::string_view text) { return checker::markup_escaped(printable_text(text)); }
 
 double seconds_at(SimTime at) { return static_cast<double>(at.ns) / 1e9; }
 
@@ -89,7 +86,7 @@ class Plot {
       shapes_ +=
           fmt::format(R"(<rect x="{:.1f}" y="{}" width="{:.1f}" height="{}"><title>{} {}</title></rect>)",
                       from, kTop, std::max(1.0, to_x(seconds_at(fault.to)) - from), kBottom - kTop,
-                      fault.name, html_text(fault.label()));
+                      fault.name, markup_text(fault.label()));
     }
     if (!story.faults().empty()) legend_ += "<span style='color:var(--fault)'>&#9632;</span> fault &nbsp; ";
   }
@@ -121,7 +118,7 @@ class Plot {
   double to_y(double value) const { return kBottom - y_.share(value) * (kBottom - kTop); }
   const char* add_to_legend(std::string_view name, std::size_t series) {
     const char* colour = kSeriesColours[series % kSeriesColours.size()];
-    legend_ += fmt::format(R"(<span style="color:{}">&#9679;</span> {} &nbsp; )", colour, html_text(name));
+    legend_ += fmt::format(R"(<span style="color:{}">&#9679;</span> {} &nbsp; )", colour, markup_text(name));
     return colour;
   }
 
@@ -200,7 +197,7 @@ std::string message_table(const Performance& performance) {
   if (performance.messages.empty()) return {};
   std::string rows;
   for (const auto& [type, count] : performance.messages)
-    rows += fmt::format("<tr><td>{}<td>{}<td>{:.2f}\n", html_text(type), count,
+    rows += fmt::format("<tr><td>{}<td>{}<td>{:.2f}\n", markup_text(type), count,
                         static_cast<double>(count) / static_cast<double>(performance.operations));
   return "<h2>Messages between nodes</h2>\n<table><tr><th>Type<th>Sent<th>Per operation\n" + rows +
          "</table>\n";
@@ -212,7 +209,7 @@ std::string plots_page(std::string_view title, const Story& story, const Perform
   return fmt::format(
       "{0}<title>{1}</title><h1>{1}</h1>\n<p>All times are simulated. <a "
       "href=\"timeline.html\">Timeline</a></p>\n<pre>{2}</pre>\n{3}{4}{5}{6}</html>\n",
-      kPlotsHead, html_text(title), html_text(performance_text(performance)), latency_plot(story),
+      kPlotsHead, markup_text(title), markup_text(performance_text(performance)), latency_plot(story),
       throughput_plot(story), distribution_plot(performance), message_table(performance));
 }
 

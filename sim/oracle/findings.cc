@@ -5,6 +5,7 @@
 #include <sstream>
 #include <utility>
 
+#include "sim/base/strings.h"
 #include "sim/oracle/builtin.h"
 #include "sim/oracle/property_counts.h"
 
@@ -76,8 +77,7 @@ std::string message_of(const Violation& violation) {
 
 std::string without_number_words(const std::string& sentence) {
   std::string text;
-  std::istringstream words(sentence);
-  for (std::string word; words >> word;)
+  for (const std::string& word : split_words(sentence))
     text += (text.empty() ? "" : " ") + (word.find_first_of("0123456789") == std::string::npos ? word : "#");
   return text;
 }

@@ -6,7 +6,6 @@
 #include <cctype>
 #include <span>
 
-#include "checker/history/markup.h"
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/property_counts.h"
@@ -31,8 +30,6 @@ p { margin: .4em 0; overflow-wrap: anywhere; } code, summary { font-size: .85em;
 </style>
 )";
 
-std::string page_text(std::string_view text) { return checker::markup_escaped(printable_text(text)); }
-
 std::string timeline_link(const std::string& evidence, const std::filesystem::path& page) {
   namespace fs = std::filesystem;
   const fs::path timeline = fs::absolute(evidence).lexically_normal() / "timeline.html";
@@ -55,8 +52,8 @@ std::string runs_on_page(const std::vector<const BadRun*>& runs, const CampaignR
     if (!run->evidence.empty())
       seed = fmt::format(R"(<a href="{}">{}</a>)", timeline_link(run->evidence, page), seed);
     html += fmt::format("<p>{}: {}<br><code>{}</code></p>\n", seed,
-                        page_text(run->violation ? message_of(*run->violation) : run->unknown),
-                        page_text(replay_command(invocation_of(*run, report.invocation), run->seed)));
+                        markup_text(run->violation ? message_of(*run->violation) : run->unknown),
+                        markup_text(replay_command(invocation_of(*run, report.invocation), run->seed)));
     if (run == runs.front() && shown > 1)
       html += fmt::format("<details><summary>{} more</summary>", shown - 1);
   }
@@ -79,7 +76,7 @@ std::string properties_on_page(const CampaignReport& report, const std::filesyst
         has_failed(tally)                     ? "failed"
         : tally.failed == 0 && tally.held > 0 ? "held"
                                               : "other",
-        property_status(tally), page_text(tally.name),
+        property_status(tally), markup_text(tally.name),
         runs_on_page(failures_of_property(report, tally.name), report, page), tally.held, tally.failed,
         report.sum.runs - std::min(report.sum.runs, tally.held + tally.failed));
   return html + "</table>\n";
@@ -89,14 +86,14 @@ std::string report_on_page(const CampaignReport& report, const std::filesystem::
   const CampaignSum& sum = report.sum;
   std::string html =
       fmt::format("<h1>{}</h1>\n<p>{} runs of seeds {} to {}: {} violations, {} unknown.</p>\n",
-                  page_text(report.invocation.scenario), sum.runs, sum.first_seed, sum.last_seed,
+                  markup_text(report.invocation.scenario), sum.runs, sum.first_seed, sum.last_seed,
                   sum.violations, sum.unknown);
   if (const std::string checked = evidence_summary(sum.counts); !checked.empty())
-    html += fmt::format("<p>The runs without a violation {}.</p>\n", page_text(checked));
+    html += fmt::format("<p>The runs without a violation {}.</p>\n", markup_text(checked));
   for (const std::string& doubt : {sum.doubt(), report.incomplete})
-    if (!doubt.empty()) html += fmt::format("<p class=other>Unknown: {}</p>\n", page_text(doubt));
+    if (!doubt.empty()) html += fmt::format("<p class=other>Unknown: {}</p>\n", markup_text(doubt));
   for (const std::string& warning : warnings_of(report))
-    html += fmt::format("<p class=other>Warning: {}</p>\n", page_text(warning));
+    html += fmt::format("<p class=other>Warning: {}</p>\n", markup_text(warning));
   html += properties_on_page(report, page);
   std::vector<const BadRun*> violations;
   std::vector<const BadRun*> unknown;

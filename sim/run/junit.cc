@@ -4,7 +4,6 @@
 
 #include <string_view>
 
-#include "checker/history/markup.h"
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/property_counts.h"
@@ -12,25 +11,23 @@
 namespace pawl::sim {
 namespace {
 
-std::string xml_text(std::string_view text) { return checker::markup_escaped(printable_text(text)); }
-
 std::string junit_case(const CampaignReport& report, const std::string& name, const std::string& body) {
   return fmt::format("    <testcase classname=\"{}\" name=\"{}\">{}</testcase>\n",
-                     xml_text(report.invocation.scenario), xml_text(name), body);
+                     markup_text(report.invocation.scenario), markup_text(name), body);
 }
 
 std::string junit_element(std::string_view tag, std::string_view type, std::string_view message,
                           std::string_view text) {
-  return fmt::format(R"(<{0} type="{1}" message="{2}">{3}</{0}>)", tag, xml_text(type), xml_text(message),
-                     xml_text(text));
+  return fmt::format(R"(<{0} type="{1}" message="{2}">{3}</{0}>)", tag, markup_text(type),
+                     markup_text(message), markup_text(text));
 }
 
 std::string junit_output(std::string_view text) {
-  return text.empty() ? "" : fmt::format("<system-out>{}</system-out>", xml_text(text));
+  return text.empty() ? "" : fmt::format("<system-out>{}</system-out>", markup_text(text));
 }
 
 std::string junit_skipped(std::string_view message) {
-  return fmt::format(R"(<skipped message="{}"/>)", xml_text(message));
+  return fmt::format(R"(<skipped message="{}"/>)", markup_text(message));
 }
 
 std::string replay_line(const BadRun& run, const CampaignReport& report) {
@@ -101,7 +98,7 @@ std::string junit_of(const CampaignReport& report) {
   return fmt::format(
       "  <testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" time=\"{:.3f}\">\n{}  "
       "</testsuite>\n",
-      xml_text(report.invocation.scenario), suite.tests, suite.failures, suite.errors,
+      markup_text(report.invocation.scenario), suite.tests, suite.failures, suite.errors,
       std::chrono::duration<double>(report.cost.wall).count(), suite.cases);
 }
 

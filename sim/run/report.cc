@@ -89,9 +89,9 @@ std::string verdict_text(const Invocation& asked, const RunResult& result, bool 
     return fmt::format("LOW       seed {}: too little activity: {}\n{}", result.seed, below(result.floors),
                        command);
   const Violation& violation = *result.violation;
-  return fmt::format("{} seed {}: {} at step {} ({}.{:03} s): {}\n{}{}",
+  return fmt::format("{} seed {}: {} at step {} ({}): {}\n{}{}",
                      violation.is_known ? "KNOWN    " : "VIOLATION", result.seed, violation.oracle,
-                     violation.step, violation.at.ns / 1'000'000'000, violation.at.ns / 1'000'000 % 1000,
+                     violation.step, seconds_text(violation.at.ns),
                      printable_text(is_brief ? brief_message_of(violation) : message_of(violation)), command,
                      explanation_lines(invocation, result.seed, violation));
 }
@@ -141,8 +141,8 @@ std::string figures_text(const RunResult& result) {
   text += '\n';
   if (!result.violation) text += fmt::format("served again after {} ms, ", result.recovery.ns / 1'000'000);
   return text +
-         fmt::format("events {}, simulated {} ms, hash {:016x}{:016x}\n", result.events,
-                     result.simulated.ns / 1'000'000, result.hash.high, result.hash.low) +
+         fmt::format("events {}, simulated {} ms, hash {}\n", result.events, result.simulated.ns / 1'000'000,
+                     digest_text(result.hash)) +
          performance_text(result.performance);
 }
 

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "checker/history/value.h"
 #include "sim/base/strings.h"
 #include "sim/oracle/campaign_counts.h"
 #include "sim/oracle/property_counts.h"
@@ -15,15 +14,9 @@
 namespace pawl::sim {
 namespace {
 
-std::string json_text(std::string_view text) {
-  std::string out;
-  checker::append_json(out, checker::Value::of(valid_utf8(text)));
-  return out;
-}
-
 std::string json_list(const std::vector<std::string>& texts) {
   std::string out;
-  for (const std::string& text : texts) out += (out.empty() ? "" : ", ") + json_text(text);
+  for (const std::string& text : texts) out += (out.empty() ? "" : ", ") + json_quoted(text);
   return '[' + out + ']';
 }
 
@@ -33,33 +26,32 @@ std::string json_of(const BadRun& run, const Invocation& invocation) {
   std::string text = fmt::format("{{\"seed\": {}", run.seed);
   if (run.violation) {
     text += fmt::format(", \"oracle\": {}, \"step\": {}, \"at_ns\": {}, \"node\": {}, \"detail\": {}",
-                        json_text(run.violation->oracle), run.violation->step, run.violation->at.ns,
-                        run.violation->node.value, json_text(message_of(*run.violation)));
+                        json_quoted(run.violation->oracle), run.violation->step, run.violation->at.ns,
+                        run.violation->node.value, json_quoted(message_of(*run.violation)));
   }
-  if (!run.unknown.empty()) text += ", \"unknown\": " + json_text(run.unknown);
-  if (!run.thin.empty()) text += ", \"thin\": " + json_text(run.thin);
-  if (!run.evidence.empty()) text += ", \"evidence\": " + json_text(run.evidence);
-  if (!run.at_site.empty()) text += ", \"at_site\": " + json_text(run.at_site);
+  if (!run.unknown.empty()) text += ", \"unknown\": " + json_quoted(run.unknown);
+  if (!run.thin.empty()) text += ", \"thin\": " + json_quoted(run.thin);
+  if (!run.evidence.empty()) text += ", \"evidence\": " + json_quoted(run.evidence);
+  if (!run.at_site.empty()) text += ", \"at_site\": " + json_quoted(run.at_site);
   if (run.violation && !run.violation->property.empty())
-    text += ", \"property\": " + json_text(run.violation->property);
+    text += ", \"property\": " + json_quoted(run.violation->property);
   if (run.is_known()) text += ", \"known_failure\": true";
-  if (!run.oracles_off.empty()) text += ", \"oracles_off\": " + json_text(run.oracles_off);
+  if (!run.oracles_off.empty()) text += ", \"oracles_off\": " + json_quoted(run.oracles_off);
   const Invocation own = invocation_of(run, invocation);
-  if (!own.expected.empty()) text += ", \"expect\": " + json_text(own.expected);
-  return text + fmt::format(", \"replay\": {}}}", json_text(replay_command(own, run.seed)));
+  if (!own.expected.empty()) text += ", \"expect\": " + json_quoted(own.expected);
+  return text + fmt::format(", \"replay\": {}}}", json_quoted(replay_command(own, run.seed)));
 }
 
 std::string json_of(const MarkSum& marks) {
   std::string text;
   for (const MarkSum::Line& line : marks.lines())
     text += fmt::format("{}{}: {{\"runs\": {}, \"hits\": {}}}", text.empty() ? "" : ", ",
-                        json_text(line.name), line.runs, line.hits);
+                        json_quoted(line.name), line.runs, line.hits);
   return '{' + text + '}';
 }
 
 std::string json_of(const Latencies& latencies) {
   std::vector<std::string> counts;
-  counts.reserve(latencies.counts.size());
   for (const auto& [us, count] : latencies.counts) counts.push_back(fmt::format("[{}, {}]", us, count));
   return fmt::format(
       R"({{"count": {}, "p50_us": {}, "p95_us": {}, "p99_us": {}, "max_us": {}, "histogram_us": [{}]}})",
@@ -71,13 +63,11 @@ std::string json_of(const Latencies& latencies) {
 std::string performance_field(const Performance& performance) {
   if (performance.is_empty()) return {};
   std::vector<std::string> messages;
-  messages.reserve(performance.messages.size());
   for (const auto& [type, count] : performance.messages)
-    messages.push_back(fmt::format("{}: {}", json_text(type), count));
+    messages.push_back(fmt::format("{}: {}", json_quoted(type), count));
   std::vector<std::string> latencies;
-  latencies.reserve(performance.latencies.size());
   for (const auto& [function, of_function] : performance.latencies)
-    latencies.push_back(fmt::format("{}: {}", json_text(function), json_of(of_function)));
+    latencies.push_back(fmt::format("{}: {}", json_quoted(function), json_of(of_function)));
   return fmt::format(
       R"(    "performance": {{"operations": {}, "answers": {}, "messages_per_operation": {:.3f}, "messages": {{{}}}, )"
       R"("latencies": {{{}}}, "stable_latency": {}}},{})",
@@ -92,7 +82,7 @@ std::string properties_field(const CampaignSum& sum) {
   for (const PropertyTally& each : property_tallies(sum.counts))
     properties.push_back(
         fmt::format(R"({{"name": {}, "held": {}, "failed": {}, "not_reached": {}, "known_failure": {}}})",
-                    json_text(each.name), each.held, each.failed,
+                    json_quoted(each.name), each.held, each.failed,
                     sum.runs - std::min(sum.runs, each.held + each.failed), each.is_known));
   return properties.empty() ? "" : fmt::format("    \"properties\": [{}],\n", fmt::join(properties, ", "));
 }
@@ -101,25 +91,26 @@ std::string properties_field(const CampaignSum& sum) {
 std::string merge_fields(const CampaignReport& report) {
   std::vector<std::string> floors;
   for (const Floor& floor : report.sum.floors.totals())
-    floors.push_back(fmt::format(R"({}: {{"total": {}, "expected": {}}})", json_text(floor.what), floor.is,
+    floors.push_back(fmt::format(R"({}: {{"total": {}, "expected": {}}})", json_quoted(floor.what), floor.is,
                                  floor.promised));
   std::vector<std::string> counts;
   for (const Count& count : report.sum.counts.all())
     counts.push_back(fmt::format(R"({{"what": "{}", "name": {}, "total": {}, "example": {}, "group": {}}})",
-                                 counted_names()[static_cast<std::size_t>(count.what)], json_text(count.name),
-                                 count.total, json_text(count.example), json_text(count.group)));
+                                 counted_names()[static_cast<std::size_t>(count.what)],
+                                 json_quoted(count.name), count.total, json_quoted(count.example),
+                                 json_quoted(count.group)));
   std::string text = fmt::format(R"("program": {}, "scenario_hash": {}, "floors": {{{}}}, "counts": [{}])",
-                                 json_text(report.invocation.program), json_text(report.scenario_hash),
+                                 json_quoted(report.invocation.program), json_quoted(report.scenario_hash),
                                  fmt::join(floors, ", "), fmt::join(counts, ", "));
   if (const auto& shard = report.shard)
     text +=
         fmt::format(R"(, "shard": {{"index": {}, "count": {}, "campaign_seed": {}, "campaign_runs": {}}})",
                     shard->index, shard->count, shard->campaign_seed, shard->campaign_runs);
   if (!report.invocation.arguments.empty())
-    text += ", \"arguments\": " + json_text(report.invocation.arguments);
+    text += ", \"arguments\": " + json_quoted(report.invocation.arguments);
   if (!report.command_warnings.empty())
     text += ", \"command_warnings\": " + json_list(report.command_warnings);
-  if (!report.incomplete.empty()) text += ", \"incomplete\": " + json_text(report.incomplete);
+  if (!report.incomplete.empty()) text += ", \"incomplete\": " + json_quoted(report.incomplete);
   return text;
 }
 
@@ -140,11 +131,11 @@ std::string json_of(const CampaignReport& report) {
       "    \"bad_runs\": [{}],\n"
       "    \"marks\": {}\n"
       "  }}",
-      json_text(report.invocation.scenario), json_text(report.invocation.oracles_off), report.was_interrupted,
-      sum.first_seed, sum.last_seed, sum.runs, sum.violations, sum.unknown, sum.floors.thin_runs(),
-      json_text(sum.doubt()), sum.events, sum.acknowledged, sum.simulated_ms, seconds_of(report.cost.wall),
-      seconds_of(report.cost.processor), json_text(evidence_summary(sum.counts)),
-      json_list(warnings_of(report)), merge_fields(report),
+      json_quoted(report.invocation.scenario), json_quoted(report.invocation.oracles_off),
+      report.was_interrupted, sum.first_seed, sum.last_seed, sum.runs, sum.violations, sum.unknown,
+      sum.floors.thin_runs(), json_quoted(sum.doubt()), sum.events, sum.acknowledged, sum.simulated_ms,
+      seconds_of(report.cost.wall), seconds_of(report.cost.processor),
+      json_quoted(evidence_summary(sum.counts)), json_list(warnings_of(report)), merge_fields(report),
       performance_field(sum.performance) + properties_field(sum), bad, json_of(sum.marks));
 }
 

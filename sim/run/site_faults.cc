@@ -18,27 +18,21 @@ constexpr std::array<std::string_view, kSiteFaultKindCount> kSiteFaultNames{
     "full-disk",    "failed-disk", "lose-reply",     "delay-reply"};
 constexpr std::size_t kSiteIdDigits = 8;
 
-template <class Number>
-bool parse_whole(std::string_view digits, Number& number, int base) {
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number, base);
-  return error == std::errc() && end == digits.data() + digits.size();
-}
-
 std::expected<SiteFault, std::string> parse_site_fault(std::string_view text) {
-  SiteFault fault;
   const std::size_t at = text.find('@');
   const std::string_view place = at == std::string_view::npos ? "" : text.substr(at + 1);
   const std::string_view id = place.substr(0, place.find('.'));
-  if (id.size() != kSiteIdDigits || !parse_whole(id, fault.site, 16) ||
-      (id != place && !parse_whole(place.substr(id.size() + 1), fault.visit, 10)) || fault.visit == 0)
+  const auto site = parse_integer<std::uint32_t, 16>(id);
+  const std::uint64_t visit =
+      id == place ? 1 : parse_integer<std::uint64_t>(place.substr(id.size() + 1)).value_or(0);
+  if (id.size() != kSiteIdDigits || !site || visit == 0)
     return std::unexpected(
         fmt::format("'{}' is not FAULT@SITE or FAULT@SITE.VISIT, such as crash@1a2b3c4d.2; `pawl-sim sites` "
                     "lists the sites, and visits count from 1",
                     single_line(text)));
   const auto kind = site_fault_kind_named(text.substr(0, at));
   if (!kind) return std::unexpected(kind.error());
-  fault.kind = *kind;
-  return fault;
+  return SiteFault{*kind, *site, visit};
 }
 
 }  // namespace

@@ -5,21 +5,10 @@
 #include <cmath>
 #include <string_view>
 
-#include "checker/history/value.h"
 #include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {
-
-std::string json_quoted(std::string_view text) {
-  std::string out;
-  checker::append_json(out, checker::Value::of(valid_utf8(text)));
-  return out;
-}
-
-std::string time_text(SimTime at) {
-  return fmt::format("{}.{:03} s", at.ns / 1'000'000'000, at.ns / 1'000'000 % 1000);
-}
 
 std::string bar_of(const CausePoint& point) {
   constexpr std::size_t kWidth = 40;
@@ -30,12 +19,12 @@ std::string bar_of(const CausePoint& point) {
 std::string line_of(const Cause& cause, const CausePoint& point) {
   const bool is_jump = cause.has_jump && point.event == cause.after_jump.event;
   if (point.event == cause.points.back().event)
-    return fmt::format("{:>9} {:>11} [{}] the violation{}\n", point.event, time_text(point.at), bar_of(point),
-                       is_jump ? "  <- jump" : "");
+    return fmt::format("{:>9} {:>11} [{}] the violation{}\n", point.event, seconds_text(point.at.ns),
+                       bar_of(point), is_jump ? "  <- jump" : "");
   const ShareBounds bounds = bounds_of(point);
   return fmt::format("{:>9} {:>11} [{}] {:>3.0f} % ({} of {}; {:.0f} to {:.0f} %){}\n", point.event,
-                     time_text(point.at), bar_of(point), point.share() * 100, point.failures, point.branches,
-                     bounds.low * 100, bounds.high * 100, is_jump ? "  <- jump" : "");
+                     seconds_text(point.at.ns), bar_of(point), point.share() * 100, point.failures,
+                     point.branches, bounds.low * 100, bounds.high * 100, is_jump ? "  <- jump" : "");
 }
 
 std::string json_of(const CausePoint& point) {
@@ -64,7 +53,7 @@ std::string chart(const Cause& cause) {
       cause.after_jump.share() * 100,
       steps == 1 ? fmt::format("in event {}", cause.after_jump.event)
                  : fmt::format("in the events {} to {}", cause.before_jump.event + 1, cause.after_jump.event),
-      steps == 1 ? "at" : "until", time_text(cause.after_jump.at), cause.lines.empty() ? "." : ":");
+      steps == 1 ? "at" : "until", seconds_text(cause.after_jump.at.ns), cause.lines.empty() ? "." : ":");
   for (const std::string& line : cause.lines) text += "  " + line + '\n';
   return text;
 }

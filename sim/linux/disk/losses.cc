@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include "sim/base/strings.h"
+
 namespace pawl::sim::external {
 namespace {
 
@@ -70,8 +72,7 @@ Loss lost_range(const UnsyncedFile& file, ByteRange range, DataLoss kind) {
 }  // namespace
 
 std::string origin_text(std::string_view call, SimTime at) {
-  const std::int64_t ms = at.ns / 1'000'000;
-  return fmt::format("by {} at {}.{:03} s", call, ms / 1'000, ms % 1'000);
+  return fmt::format("by {} at {}", call, seconds_text(at.ns));
 }
 
 void add_lost_data(const UnsyncedFile& file, const FileContent& survivor, DataLoss kind,

@@ -18,4 +18,11 @@ struct ExampleFile {
 /// In the order of their paths.
 std::span<const ExampleFile> example_files();
 
+/// Returns null if no file has this name.
+inline const ExampleFile* find_example(std::string_view name) {
+  for (const ExampleFile& file : example_files())
+    if (file.name() == name) return &file;
+  return nullptr;
+}
+
 }  // namespace pawl::sim::external

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <boost/algorithm/string.hpp>
 
 #include <algorithm>
 #include <array>
@@ -44,15 +45,10 @@ std::shared_ptr<const std::vector<CopiedFile>> read_files(const Block& block) {
   return std::make_shared<const std::vector<CopiedFile>>(copies.take());
 }
 
-std::string lower_case(std::string name) {
-  for (char& letter : name) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-  return name;
-}
-
 /// Accepts what DNS or Compose does. A resolver would take a name of only digits and dots for an address.
 void check_host_name(const std::string& name) {
   constexpr std::size_t kNameSizeMax = 253;
-  const std::string lower = lower_case(name);
+  const std::string lower = boost::to_lower_copy(name);
   require_scenario(
       name.size() <= kNameSizeMax &&
           lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos &&
@@ -63,9 +59,7 @@ void check_host_name(const std::string& name) {
 
 void add_host(Cluster& cluster, HostSetup host) {
   check_host_name(host.name);
-  const auto has_its_name = [&](const HostSetup& other) {
-    return lower_case(other.name) == lower_case(host.name);
-  };
+  const auto has_its_name = [&](const HostSetup& other) { return boost::iequals(other.name, host.name); };
   require_scenario(std::ranges::none_of(cluster.hosts, has_its_name),
                    fmt::format("two hosts are called {}; drivers run on c1, c2 and so on, and setup and "
                                "check on hosts of those names",

@@ -117,8 +117,7 @@ Login login_for(const ShippedClient& client, const ContainerRequest& request) {
   for (const std::string& pattern : client.logins) {
     Login login;
     bool is_complete = true;
-    std::istringstream words(pattern);
-    for (std::string word; words >> word;) {
+    for (const std::string& word : split_words(pattern)) {
       const auto filled = word.starts_with('$') ? word_for_variable(request, word.substr(1), login) : word;
       is_complete = is_complete && filled;
       login.arguments += ' ' + filled.value_or("");
@@ -203,7 +202,6 @@ std::string volume_blocks(const std::vector<TriedService>& all) {
 std::string scenario_for_compose(const std::vector<std::string>& paths, const fs::path& scratch) {
   const std::vector<ComposeService> services = read_compose_files(paths);
   std::vector<std::string> names;
-  names.reserve(services.size());
   for (const ComposeService& service : services) names.push_back(service.name);
   std::string text = fmt::format("title: \"{} under all faults\"\n", fmt::join(names, ", "));
   for (const std::string& path : paths) text += fmt::format("compose: {:?}\n", path);

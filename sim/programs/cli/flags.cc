@@ -73,10 +73,9 @@ std::string nemesis_complaint(const std::string& list) {
 std::optional<std::uint32_t> client_count(std::string_view text, std::uint32_t nodes) {
   const bool is_per_node = text.ends_with('n');
   if (is_per_node) text.remove_suffix(1);
-  std::uint16_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  if (error != std::errc() || end != text.data() + text.size() || count == 0) return std::nullopt;
-  return count * (is_per_node ? nodes : 1);
+  const auto count = parse_integer<std::uint16_t>(text);
+  if (!count || *count == 0) return std::nullopt;
+  return *count * (is_per_node ? nodes : 1);
 }
 
 std::optional<std::int64_t> availability_ppm(const std::string& text) {

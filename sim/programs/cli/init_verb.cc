@@ -89,11 +89,6 @@ std::string popular_names() {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-const ExampleFile* find_example(std::string_view name) {
-  const auto found = std::ranges::find(example_files(), name, &ExampleFile::name);
-  return found == example_files().end() ? nullptr : &*found;
-}
-
 void write_popular_scenario(const std::string& name) {
   const ExampleFile* const scenario = find_example(name + std::string(kScenarioSuffix));
   if (scenario == nullptr)
@@ -123,10 +118,7 @@ void write_compose_scenario(const std::filesystem::path& file, const std::filesy
 }
 
 std::string list_line(std::string_view field, const std::vector<std::string>& items) {
-  std::vector<std::string> quoted;
-  quoted.reserve(items.size());
-  for (const std::string& name : items) quoted.push_back(fmt::format("{:?}", name));
-  return items.empty() ? "" : fmt::format("  {}: [{}]\n", field, fmt::join(quoted, ", "));
+  return items.empty() ? "" : fmt::format("  {}: [{:?}]\n", field, fmt::join(items, ", "));
 }
 
 /// Whether it is a short text file with variables of a host. A script gets those from its environment.
@@ -211,13 +203,6 @@ void print_trial(const ServerTrial& trial) {
              trial.gaps.empty() ? "the simulator refused nothing" : single_line(trial.gaps.substr(2)));
 }
 
-std::vector<std::string> split_words(const std::string& text) {
-  std::vector<std::string> words;
-  std::istringstream in(text);
-  for (std::string word; in >> word;) words.push_back(word);
-  return words;
-}
-
 std::string driver_block(const std::string& client, const std::string& workload,
                          const std::set<std::string>& files) {
   const std::optional<ShippedClient> shipped = shipped_client_of(client);
@@ -240,10 +225,8 @@ void check_driver(const std::string& client, const std::string& workload) {
         "--client: http needs a request for each operation, as in "
         "\"http --read 'GET http://{server}:8000/{key}' --write 'PUT http://{server}:8000/{key} {value}'\""};
   if (shipped_client_of(client) || words.empty() || guess_server(words)) return;
-  std::vector<std::string> names;
-  for (const ShippedClient& each : shipped_clients()) names.push_back(each.name);
   throw InitFailure{kUsage, fmt::format("--client: {:?} is neither a program nor one of: {}", words.front(),
-                                        fmt::join(names, ", "))};
+                                        shipped_client_names())};
 }
 
 /// Empty if the server has no port that a shipped client knows.

@@ -101,7 +101,6 @@ Cluster with_moved(Cluster cluster, const std::vector<PlaceArgument>& places) {
       if (!part.empty() && part != ".") directories.insert(ancestor /= part);
   }
   std::vector<CopiedFile> files;
-  files.reserve(directories.size());
   for (const std::string& directory : directories) files.push_back({directory, std::nullopt, 0755});
   if (!files.empty()) node.directories = std::make_shared<const std::vector<CopiedFile>>(std::move(files));
   cluster.real_paths = real_paths_of(node.program);

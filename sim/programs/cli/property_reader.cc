@@ -98,10 +98,9 @@ std::expected<PropertyRunner, std::string> property_runner_for(
   }
   const auto python = python_for(needs);
   if (!python) return std::unexpected(python.error());
-  const auto file = std::ranges::find(example_files(), kRunnerFile, &ExampleFile::name);
   return PropertyRunner{
       fmt::format("exec {}{} {}", shell_word(*python), needs.module.empty() ? " -S" : "", kRunnerFile),
-      {std::string(kRunnerFile), std::string(file->text), 0644}};
+      {std::string(kRunnerFile), std::string(find_example(kRunnerFile)->text), 0644}};
 }
 
 }  // namespace pawl::sim::external

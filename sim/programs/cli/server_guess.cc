@@ -34,8 +34,7 @@ std::vector<std::string> modules_beside(const std::filesystem::path& script) {
       return std::ispunct(byte) != 0 && byte != '_' && byte != '-';
     };
     std::ranges::replace_if(line, separates, ' ');
-    std::istringstream words(line);
-    for (std::string word; words >> word;) names.insert(names.end(), {word, word + extension});
+    for (const std::string& word : split_words(line)) names.insert(names.end(), {word, word + extension});
   }
   std::erase_if(names, [](const std::string& name) { return access(name.c_str(), F_OK) != 0; });
   return names;

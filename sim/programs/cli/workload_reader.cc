@@ -75,12 +75,6 @@ std::string add_replicas(const proto::Driver& driver, DriverWorkload& workload) 
   return {};
 }
 
-std::string missing_client_complaint() {
-  std::vector<std::string> names;
-  for (const ShippedClient& client : shipped_clients()) names.push_back(client.name);
-  return fmt::format("a workload needs a client: a command, or one of {}", fmt::join(names, ", "));
-}
-
 }  // namespace
 
 bool has_workload_fields(const proto::Driver& driver) {
@@ -98,7 +92,8 @@ std::expected<WorkloadBlock, std::string> read_workload_block(const proto::Drive
   if (driver.has_endless()) return std::unexpected("endless applies only to a command");
   const auto kind = find_workload_kind(driver.workload(), WorkloadKind::Programs::Servers);
   if (!kind) return std::unexpected(kind.error());
-  if (driver.client().empty()) return std::unexpected(missing_client_complaint());
+  if (driver.client().empty())
+    return std::unexpected("a workload needs a client: a command, or one of " + shipped_client_names());
   if (std::string complaint = numbers_complaint(driver); !complaint.empty())
     return std::unexpected(complaint);
   const auto model = model_of_driver(driver, **kind);

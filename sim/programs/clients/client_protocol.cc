@@ -86,10 +86,6 @@ Json records_in(const Json& logs, const Json& offsets, const ValueTexts& values)
 
 bool is_integer_or_null(const Json& value) { return value.is_null() || integer_of(value).has_value(); }
 
-Json error_body(int code, const std::string& text) {
-  return {{"type", "error"}, {"code", code}, {"text", text}};
-}
-
 /// The reply that the workload expects for an operation that has succeeded with this value.
 Json success_body(std::string_view workload, const Message& request, const Json& value,
                   const ValueTexts& values) {

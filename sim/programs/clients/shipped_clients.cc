@@ -32,13 +32,6 @@ std::string header_of(std::string_view text, std::string_view name) {
   return values.empty() ? "" : values.front();
 }
 
-std::vector<std::string> words_in(const std::string& text) {
-  std::vector<std::string> words;
-  std::istringstream in(text);
-  for (std::string word; in >> word;) words.push_back(word);
-  return words;
-}
-
 /// The first line that a shell command prints.
 std::string first_line_of(const std::string& command) {
   // NOLINTNEXTLINE(cert-env33-c): the command is ours, and the shell searches PATH.
@@ -59,16 +52,22 @@ std::vector<ShippedClient> shipped_clients() {
     const std::string port = header_of(file.text, "Port");
     const std::string needs = header_of(file.text, "Needs");
     const std::size_t comma = needs.find(", ");
-    for (const std::string& name : words_in(header_of(file.text, "Names")))
+    for (const std::string& name : split_words(header_of(file.text, "Names")))
       clients.push_back({.name = name,
                          .file = std::string(file.name()),
-                         .workloads = words_in(header_of(file.text, "Workloads")),
+                         .workloads = split_words(header_of(file.text, "Workloads")),
                          .port = static_cast<std::uint16_t>(port.empty() ? 0 : std::stoul(port)),
                          .module = needs.substr(0, comma),
                          .remedy = needs.empty() ? "" : needs.substr(comma + 2),
                          .logins = headers_of(file.text, "Login")});
   }
   return clients;
+}
+
+std::string shipped_client_names() {
+  std::string names;
+  for (const ShippedClient& client : shipped_clients()) names += (names.empty() ? "" : ", ") + client.name;
+  return names;
 }
 
 std::optional<ShippedClient> shipped_client_of(std::string_view command) {

@@ -30,6 +30,8 @@ struct ShippedClient {
 };
 
 std::vector<ShippedClient> shipped_clients();
+/// Returns their names, separated by commas.
+std::string shipped_client_names();
 /// The client that the first word of this command names, if it does.
 std::optional<ShippedClient> shipped_client_of(std::string_view command);
 

@@ -288,16 +288,9 @@ class ServiceReader {
       }
       if (key == "secrets")
         service_.secrets.push_back(mount.kind == MountRequest::Kind::Text ? mount.source
-                                                                          : content_of_file(mount.source));
+                                                                          : read_whole_file(mount.source));
       service_.container.mounts.push_back(std::move(mount));
     }
-  }
-
-  /// A directory has none.
-  static std::string content_of_file(const std::string& path) {
-    std::ostringstream content;
-    content << std::ifstream(path, std::ios::binary).rdbuf();
-    return content.str();
   }
 
   void read_dependencies(const Json& dependencies) {

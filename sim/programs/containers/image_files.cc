@@ -10,6 +10,7 @@
 #include <ranges>
 #include <sstream>
 
+#include "sim/base/strings.h"
 #include "sim/linux/base/cannot_simulate.h"
 #include "sim/linux/base/text.h"
 
@@ -54,11 +55,7 @@ std::vector<AccountFields> accounts_in(const Image& image, const char* path) {
   return accounts;
 }
 
-std::optional<std::uint32_t> numeric_id(const std::string& text) {
-  std::uint32_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(id) : std::nullopt;
-}
+constexpr auto numeric_id = parse_integer<std::uint32_t>;
 
 /// By its name or its ID. Null if there is none.
 const AccountFields* account_of(const std::vector<AccountFields>& accounts, const std::string& word) {

@@ -155,7 +155,6 @@ std::shared_ptr<const Image> ImageStore::find(const ImageRequest& request) {
 
 std::string ImageStore::record() const {
   std::vector<std::string> items;
-  items.reserve(found_.size());
   for (const auto& [name, image] : found_)
     items.push_back(fmt::format("{}={}", recorded_name(name), image->digest.substr(0, kShortDigestSize)));
   return fmt::format("{}", fmt::join(items, ","));

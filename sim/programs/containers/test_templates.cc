@@ -71,7 +71,6 @@ std::vector<TestTemplate> find_test_templates(HostSet& cluster) {
     if (HostSetup& host = cluster.hosts[i]; host.container && !host.service.is_one_shot)
       add_test_commands(host, cluster.shared, i, by_name);
   std::vector<TestTemplate> templates;
-  templates.reserve(by_name.size());
   for (auto& [name, commands] : by_name) templates.push_back(std::move(commands));
   return templates;
 }

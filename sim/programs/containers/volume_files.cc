@@ -31,7 +31,6 @@ void VolumeFiles::require(const std::string& place, bool is_file) {
 
 std::shared_ptr<const std::vector<CopiedFile>> VolumeFiles::take() {
   std::vector<CopiedFile> files;
-  files.reserve(files_.size());
   for (auto& [name, file] : files_) files.push_back(std::move(file));
   return std::make_shared<const std::vector<CopiedFile>>(std::move(files));
 }

@@ -22,6 +22,7 @@
 #include <utility>
 
 #include "core/base/digest.h"
+#include "sim/base/strings.h"
 #include "sim/base/user_files.h"
 #include "sim/linux/base/cannot_simulate.h"
 #include "sim/linux/base/file_descriptor.h"
@@ -181,16 +182,14 @@ std::string identity_of_hosts(const HostSet& cluster) {
     for (const auto& [id, content] : cluster.first_disks[index].contents)
       for (const auto& [begin, end] : content.differences({}).ends) all.add(content.read(begin, end - begin));
   }
-  const Digest digest = all.finish();
-  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+  return digest_text(all.finish());
 }
 
 CachedDisk::CachedDisk(const HostSet& cluster, std::uint32_t index, const std::string& work)
     : path_(cache_directory()) {
   if (path_.empty()) return;
   remove_abandoned_directories(path_);
-  const Digest key = cache_key(cluster, index, work);
-  path_ /= fmt::format("{}{:016x}{:016x}", kCachedDiskPrefix, key.high, key.low);
+  path_ /= std::string(kCachedDiskPrefix) + digest_text(cache_key(cluster, index, work));
 }
 
 std::optional<DiskImage> CachedDisk::load() const {

@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "core/base/digest.h"
+#include "sim/base/strings.h"
 #include "sim/isolation/child_activity.h"
 #include "sim/isolation/isolate.h"
 #include "sim/isolation/second_attempt.h"
@@ -21,10 +22,8 @@ std::optional<CodePlace> parse_code_place(std::string_view text) {
   constexpr std::string_view kSeparator = "+0x";
   const std::size_t at = text.rfind(kSeparator);
   if (at == std::string_view::npos) return std::nullopt;
-  CodePlace place{std::string(text.substr(0, at))};
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data() + at + kSeparator.size(), end, place.offset, 16);
-  return error == std::errc() && rest == end ? std::optional(place) : std::nullopt;
+  const auto offset = parse_integer<std::uint64_t, 16>(text.substr(at + kSeparator.size()));
+  return offset ? std::optional(CodePlace{std::string(text.substr(0, at)), *offset}) : std::nullopt;
 }
 
 std::uint64_t ThreadChoices::draw_seed(std::uint32_t number) {

@@ -148,7 +148,7 @@ class GdbInspector final : public Inspector, DebuggerHost {
                                                single_line(result.violation->detail))
         : result.unknown.empty() ? "no violation"
                                  : "no verdict: " + single_line(result.unknown),
-        has_same_hash ? "it has kept its hash, " + hash_text(result)
+        has_same_hash ? "it has kept its hash, " + digest_text(result.hash)
                       : "its hash has changed; the program may read its own code, and see breakpoints");
     if (!debugger_->end_run(text, !is_at_moment)) complain(text);
     end_with(has_same_hash ? kWell : kUnknown);

@@ -12,10 +12,6 @@
 namespace pawl::sim::external {
 namespace {
 
-Json error_body(ErrorCode code, const std::string& text) {
-  return {{"type", "error"}, {"code", static_cast<int>(code)}, {"text", text}};
-}
-
 struct KeyOutcome {
   Json reply;
   /// Points into the request; null: nothing is stored.

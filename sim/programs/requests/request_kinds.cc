@@ -1,6 +1,7 @@
 #include "sim/programs/requests/request_kinds.h"
 
 #include <fmt/format.h>
+#include <boost/algorithm/string/case_conv.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -20,11 +21,7 @@ constexpr std::size_t kKindSizeMax = 2'000;
 
 bool has_digit(std::string_view text) { return text.find_first_of(kDecimalDigits) != std::string_view::npos; }
 
-std::string in_capitals(std::string_view text) {
-  std::string capitals(text);
-  for (char& letter : capitals) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
-  return capitals;
-}
+std::string in_capitals(std::string_view text) { return boost::to_upper_copy(std::string(text)); }
 
 /// `list` has a space before and after each word.
 bool is_among(const std::string& word, std::string_view list) { return list.contains(' ' + word + ' '); }

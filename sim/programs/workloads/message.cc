@@ -26,6 +26,10 @@ Message make_message(std::string source, std::string destination, const Json& bo
   return message_with(std::move(source), std::move(destination), body, json_of(body));
 }
 
+Json error_body(int code, const std::string& text) {
+  return {{"type", "error"}, {"code", code}, {"text", text}};
+}
+
 Json body_of(const Message& message) { return parse_object(message.body).value(); }
 
 std::expected<Message, std::string> parse_message(std::string_view line) {

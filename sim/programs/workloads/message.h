@@ -39,6 +39,7 @@ enum ErrorCode : std::uint8_t {
 
 Message make_message(std::string source, std::string destination, const nlohmann::json& body);
 nlohmann::json body_of(const Message& message);
+nlohmann::json error_body(int code, const std::string& text);
 /// The error says what is wrong with the line.
 std::expected<Message, std::string> parse_message(std::string_view line);
 /// With its line feed.
