@@ -66,7 +66,7 @@ PAWL_SIM_MEMBERS(FaultSite, id, kind, visits, needs_space, is_end, is_spared, te
 PAWL_SIM_MEMBERS(Performance, operations, answers, messages, latencies, stable_latency)
 PAWL_SIM_MEMBERS(Latencies, counts)
 PAWL_SIM_MEMBERS(Violation, name, detail, step, at, node, is_of_answer, rule, about, values, advice, output,
-                 gaps, faults, last_fault, property, is_known, hides_others)
+                 gaps, faults, last_fault, property, is_known, hides_others, site_faults)
 PAWL_SIM_MEMBERS(Count, what, name, total, example, group)
 PAWL_SIM_MEMBERS(Floor, what, is, promised)
 PAWL_SIM_MEMBERS(Figure, name, number)

@@ -49,6 +49,8 @@ struct Violation {
   bool is_known = false;
   /// Another run with that property disabled would judge further properties.
   bool hides_others = false;
+  /// The faults at sites that `faults` describes, each as FAULT@SITE or FAULT@SITE.VISIT.
+  std::vector<std::string> site_faults{};
 };
 
 /// All that the violation says, in one line. Only people read it.

@@ -39,9 +39,8 @@ std::vector<std::vector<ChoiceName>> faults_of(const Smallest& smallest) {
 
 bool is_named_by_verdict(const ChoiceName& fault, const Smallest& smallest) {
   const auto& [label, visit] = fault.second;
-  const std::string text = visit == 1 ? label + ' ' : label + '.' + std::to_string(visit) + ' ';
-  return std::ranges::any_of(smallest.result.violation.value().faults,
-                             [&](const std::string& sentence) { return sentence.contains(text); });
+  const std::string name = visit == 1 ? label : label + '.' + std::to_string(visit);
+  return std::ranges::count(smallest.result.violation.value().site_faults, name) > 0;
 }
 
 bool has_timed_kills(const Smallest& smallest) {

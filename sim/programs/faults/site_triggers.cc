@@ -217,6 +217,7 @@ void FaultScheduler::record_hit(std::uint32_t host, SiteHit& hit, SiteTable::Ent
   struck.source = StruckFault::Source::Site;
   struck.kind = kSiteFaultName;
   struck.text = fmt::format("{} got {} {}", setup.name, hit.name, hit.place);
+  struck.site_fault = hit.name;
   parts_.record.add(std::move(struck));
 }
 

@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "sim/base/strings.h"
 #include "sim/evidence/named_values.h"
 
 namespace pawl::sim::external {
@@ -84,8 +85,7 @@ std::string losses_sentence(const FaultList& losses) {
 }
 
 std::string sentence_of(const StruckFault& fault) {
-  const std::int64_t ms = fault.at.ns / milliseconds(1).ns;
-  return fmt::format("At {}.{:03} s{} {}", ms / 1'000, ms % 1'000,
+  return fmt::format("At {}{} {}", seconds_text(fault.at.ns),
                      fault.source == StruckFault::Source::Hold ? "" : ",", fault.text);
 }
 
@@ -97,6 +97,14 @@ std::string last_fault_before(std::span<const StruckFault> faults, SimTime time)
     if (fault.at <= time && (fault.source == Timer || fault.source == Site || fault.source == Action))
       return sentence_of(fault);
   return "No fault struck before it";
+}
+
+std::vector<std::string> likely_site_faults(std::span<const StruckFault> faults, const Violation& violation) {
+  std::vector<std::string> names;
+  const FaultList at_values = faults_at_values(faults, violation);
+  for (const StruckFault* fault : at_values.empty() ? last_faults_at_sites(faults, violation) : at_values)
+    if (fault->source == StruckFault::Source::Site) names.push_back(fault->site_fault);
+  return names;
 }
 
 std::vector<std::string> likely_causes(std::span<const StruckFault> faults, const Violation& violation) {

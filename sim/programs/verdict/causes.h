@@ -15,6 +15,8 @@ inline constexpr std::size_t kHoldsExplainedMax = 8;
 
 /// Returns Violation::faults.
 std::vector<std::string> likely_causes(std::span<const StruckFault> faults, const Violation& violation);
+/// Returns Violation::site_faults.
+std::vector<std::string> likely_site_faults(std::span<const StruckFault> faults, const Violation& violation);
 /// Returns a sentence about the latest fault up to that time. It ignores holds and losses.
 std::string last_fault_before(std::span<const StruckFault> faults, SimTime time);
 

@@ -112,6 +112,8 @@ struct StruckFault {
   /// The request that was struck, if any, and the latest requests of its host.
   std::shared_ptr<const Exchange> request{};
   std::vector<std::shared_ptr<const Exchange>> recent{};
+  /// A fault at a site has its name here, as --at-site takes it.
+  std::string site_fault{};
 };
 
 struct RunEnd {

@@ -60,6 +60,7 @@ Violation violation_of(const RunEvents& run, const Observation& failure, const J
   using enum Obligation::Kind;
   Violation violation = run.end.violation.value();
   violation.faults = likely_causes(run.faults, violation);
+  violation.site_faults = likely_site_faults(run.faults, violation);
   violation.property = property_name(failure.obligation);
   violation.is_known = is_known_failure(run, violation.property);
   const bool has_named =
