@@ -13,34 +13,12 @@
 
 namespace pawl::sim::isolation {
 
-/// RunSettings without its pointers and callbacks.
-struct RunRequest {
-  struct Scalars {
-    std::uint64_t seed = 0;
-    std::optional<Branch> branch;
-    std::uint64_t events_max = 0;
-    std::optional<std::uint64_t> stop_before_event;
-    std::uint64_t first_checkpoint = 0;
-    std::uint64_t last_checkpoint = 0;
-    bool is_trial = false;
-    bool wants_checkpoints = false;
-    bool wants_trace = false;
-    bool wants_recording = false;
-    bool wants_history = false;
-    bool wants_story = false;
-    bool wants_sites = false;
-    bool is_failure_repeated = false;
-    std::uint32_t passed_violations_max = 0;
-  };
-  Scalars scalars;
-  std::string oracles_off;
-  std::optional<ChoiceList> choices;
-  std::string core_directory;
-  std::string core_host;
-  std::string at_site;
-  /// See second_attempt.h.
-  std::vector<std::string> remedies;
-  std::string lessons;
+/// Which of the callbacks and outputs of RunSettings a request has. They cannot travel themselves.
+struct WantedOutputs {
+  bool checkpoints = false;
+  bool trace = false;
+  bool recording = false;
+  bool story = false;
 };
 
 /// A worker's output is a series of records, each preceded by its type.
@@ -52,8 +30,6 @@ enum class Record : std::uint8_t { Progress, TraceLine, Checkpoint, Choice, Pass
     auto& [__VA_ARGS__] = value;                                                 \
     return std::tie(__VA_ARGS__);                                                \
   }
-PAWL_SIM_MEMBERS(RunRequest, scalars, oracles_off, choices, core_directory, core_host, at_site, remedies,
-                 lessons)
 PAWL_SIM_MEMBERS(ChoiceList, rule, streams, hushed)
 PAWL_SIM_MEMBERS(ChoiceList::Place, label, number)
 PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)
@@ -88,6 +64,12 @@ PAWL_SIM_MEMBERS(Story::Entry, step, told)
 PAWL_SIM_MEMBERS(Story::Call, process, request, answer, from, to, end)
 #undef PAWL_SIM_MEMBERS
 inline auto members_of(Story& story) { return story.contents(); }
+/// This leaves out the pointers and the callbacks.
+inline auto members_of(RunSettings& it) {
+  return std::tie(it.seed, it.oracles_off, it.branch, it.events_max, it.keep_history, it.checkpoints.first,
+                  it.checkpoints.last, it.stop_before_event, it.is_trial, it.core_directory, it.core_host,
+                  it.at_site, it.lists_sites, it.passed_violations_max, it.is_failure_repeated, it.lessons);
+}
 
 template <class T>
 concept HasMembers = requires(T& value) { members_of(value); };

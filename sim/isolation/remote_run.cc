@@ -57,65 +57,34 @@ void read_record(Decoder& in, const RunSettings& settings, RunOutput& output) {
 }  // namespace
 
 std::string encode_request(const RunSettings& settings, const std::vector<std::string>& remedies) {
-  const RunRequest request{
-      .scalars = {.seed = settings.seed,
-                  .branch = settings.branch,
-                  .events_max = settings.events_max,
-                  .stop_before_event = settings.stop_before_event,
-                  .first_checkpoint = settings.checkpoints.first,
-                  .last_checkpoint = settings.checkpoints.last,
-                  .is_trial = settings.is_trial,
-                  .wants_checkpoints = settings.checkpoints.take != nullptr,
-                  .wants_trace = settings.trace != nullptr,
-                  .wants_recording = settings.record != nullptr,
-                  .wants_history = settings.keep_history,
-                  .wants_story = settings.story != nullptr,
-                  .wants_sites = settings.lists_sites,
-                  .is_failure_repeated = settings.is_failure_repeated,
-                  .passed_violations_max = settings.passed_violations_max},
-      .oracles_off = settings.oracles_off,
-      .choices = settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt,
-      .core_directory = settings.core_directory,
-      .core_host = settings.core_host,
-      .at_site = settings.at_site,
-      .remedies = remedies,
-      .lessons = settings.lessons};
   std::string bytes;
-  encode(bytes, request);
+  encode(bytes, settings);
+  encode(bytes, WantedOutputs{.checkpoints = settings.checkpoints.take != nullptr,
+                              .trace = settings.trace != nullptr,
+                              .recording = settings.record != nullptr,
+                              .story = settings.story != nullptr});
+  encode(bytes, settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt);
+  encode(bytes, remedies);
   return bytes;
 }
 
 void execute_request(const Runner& runner, std::string_view request, SharedLog& output,
                      Heartbeat& heartbeat) {
-  const auto [asked, oracles_off, choices, core_directory, core_host, at_site, remedies, lessons] =
-      Decoder(request).next<RunRequest>();
-  g_remedies = remedies;
+  Decoder in(request);
+  auto settings = in.next<RunSettings>();
+  const auto wanted = in.next<WantedOutputs>();
+  const auto choices = in.next<std::optional<ChoiceList>>();
+  g_remedies = in.next<std::vector<std::string>>();
   g_output = &output;
   Recording recording;
   Story story;
-  RunSettings settings;
-  settings.seed = asked.seed;
-  settings.oracles_off = oracles_off;
-  settings.core_directory = core_directory;
-  settings.core_host = core_host;
-  settings.at_site = at_site;
-  settings.lists_sites = asked.wants_sites;
-  settings.is_failure_repeated = asked.is_failure_repeated;
-  settings.passed_violations_max = asked.passed_violations_max;
-  settings.lessons = lessons;
-  settings.branch = asked.branch;
-  settings.events_max = asked.events_max;
-  settings.stop_before_event = asked.stop_before_event;
-  settings.is_trial = asked.is_trial;
-  settings.keep_history = asked.wants_history;
   if (choices) settings.choices = &*choices;
-  if (asked.wants_recording) settings.record = &recording;
-  if (asked.wants_story) settings.story = &story;
-  if (asked.wants_trace)
+  if (wanted.recording) settings.record = &recording;
+  if (wanted.story) settings.story = &story;
+  if (wanted.trace)
     settings.trace = [&](const std::string& line) { write_record(output, Record::TraceLine, line); };
-  if (asked.wants_checkpoints)
-    settings.checkpoints = {[&](const Checkpoint& at) { write_record(output, Record::Checkpoint, at); },
-                            asked.first_checkpoint, asked.last_checkpoint};
+  if (wanted.checkpoints)
+    settings.checkpoints.take = [&](const Checkpoint& at) { write_record(output, Record::Checkpoint, at); };
   std::uint64_t steps = 0;
   std::uint64_t choices_in_step = 0;
   settings.progress = [&](const RunProgress& progress) {
@@ -133,8 +102,8 @@ void execute_request(const Runner& runner, std::string_view request, SharedLog& 
   redirect_recorded_choices(nullptr);
   g_output = nullptr;
   write_record(output, Record::Result, result);
-  if (asked.wants_recording) encode(output, recording);
-  if (!asked.wants_story) return;
+  if (wanted.recording) encode(output, recording);
+  if (!wanted.story) return;
   encode(output, story.hosts());
   encode(output, story);
 }
