@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <iterator>
+#include <concepts>
+#include <functional>
 #include <string_view>
 
 #include "checker/history/markup.h"
-#include "checker/history/value.h"
 #include "sim/base/strings.h"
 #include "sim/evidence/named_values.h"
 
@@ -20,64 +20,41 @@ constexpr std::string_view kDataMark = "/*DATA*/";
 /// How a page's row says that something never ended.
 constexpr std::int64_t kOpen = -1;
 
-/// The page counts in microseconds.
-std::int64_t micros(SimTime at) { return at == kSimNever ? kOpen : at.ns / 1000; }
+class Json;
+/// The page's script names the columns of a row.
+using Row = std::vector<Json>;
+using Fields = std::vector<std::pair<std::string_view, Json>>;
 
-/// JSON text in the making. Rows are arrays: the page's script names their columns.
+/// A value as JSON text. The constructors are implicit, so that a row can list its cells.
 class Json {
  public:
-  void name(std::string_view name) { fmt::format_to(end(), "{}\"{}\":", comma(), name); }
-  void open(char bracket) {
-    fmt::format_to(end(), "{}{}", comma(), bracket);
-    needs_comma_ = false;
+  Json(std::integral auto number) : text_(std::to_string(static_cast<std::int64_t>(number))) {}
+  /// The page counts in microseconds.
+  Json(SimTime at) : Json(at == kSimNever ? kOpen : at.ns / 1000) {}
+  Json(std::string_view words) : text_(json_quoted(words)) {}
+  Json(const std::string& words) : text_(json_quoted(words)) {}
+  Json(const Row& cells) {
+    for (const Json& cell : cells) text_.append(text_.empty() ? "" : ",").append(cell.text_);
+    text_ = '[' + text_ + ']';
   }
-  void close(char bracket) {
-    text_ += bracket;
-    needs_comma_ = true;
+  Json(const Fields& fields) {
+    for (const auto& [name, value] : fields)
+      text_ += fmt::format("{}\"{}\":{}", text_.empty() ? "" : ",", name, value.text_);
+    text_ = '{' + text_ + '}';
   }
-  void add(std::int64_t number) {
-    fmt::format_to(end(), "{}{}", comma(), number);
-    needs_comma_ = true;
-  }
-  void add(std::uint64_t number) { add(static_cast<std::int64_t>(number)); }
-  void add(std::string_view words) {
-    text_ += comma();
-    checker::append_json(text_, checker::Value::of(valid_utf8(words)));
-    needs_comma_ = true;
-  }
-  template <class Text>
-  void field(std::string_view title, const Text& cell) {
-    name(title);
-    add(cell);
-  }
-  template <class... Cells>
-  void row(const Cells&... cells) {
-    open('[');
-    (add(cells), ...);
-    close(']');
-  }
-  template <class Things, class AddRow>
-  void rows(std::string_view title, const Things& things, const AddRow& add_row) {
-    name(title);
-    open('[');
-    for (const auto& thing : things) add_row(thing);
-    close(']');
-  }
-  /// Safe inside a script element, too.
-  std::string finish() const { return checker::script_escaped(text_); }
+
+  const std::string& text() const { return text_; }
 
  private:
-  std::back_insert_iterator<std::string> end() { return std::back_inserter(text_); }
-  std::string_view comma() {
-    const bool needs = std::exchange(needs_comma_, false);
-    return needs ? "," : "";
-  }
-
   std::string text_;
-  bool needs_comma_ = false;
 };
 
-std::uint64_t truth(bool fact) { return fact ? 1 : 0; }
+template <class Things, class RowOf>
+Json rows(const Things& things, const RowOf& row_of) {
+  Row all;
+  for (const auto& thing : things) all.push_back(Json(row_of(thing)));
+  return all;
+}
 
 std::string_view name_of(Tint tint) {
   switch (tint) {
@@ -93,167 +70,140 @@ std::string_view name_of(Tint tint) {
   return "grey";
 }
 
-void add_vocabulary(Json& json, const Vocabulary& words) {
-  const auto add_word = [&](const Vocabulary::Word& word) { json.row(word.name, name_of(word.tint)); };
-  json.rows("roles", words.roles, add_word);
-  json.rows("kinds", words.kinds, add_word);
-  json.rows("values", words.values, [&](const Vocabulary::Value& value) {
-    json.row(value.name, truth(value.meaning == Vocabulary::Meaning::PlaceInLog));
-  });
-  json.field("epoch", words.epoch);
-  json.field("clientPrefix", words.client_prefix);
-  json.rows("names", words.hosts, [&](std::string_view name) { json.add(name); });
+Row row_of_word(const Vocabulary::Word& word) { return {word.name, name_of(word.tint)}; }
+
+Row row_of_value(const Vocabulary::Value& value) {
+  return {value.name, value.meaning == Vocabulary::Meaning::PlaceInLog};
 }
 
-/// The last index, then the first index and the number of each run; nothing if nothing was told.
-void add_log(Json& json, const std::optional<LogTold>& log) {
-  json.open('[');
-  if (log) {
-    json.add(log->last);
-    for (const LogTold::Run& run : log->runs) {
-      json.add(run.first);
-      json.add(run.number);
-    }
-  }
-  json.close(']');
+/// The row has the last index, and then the first index and the number of each run.
+Row row_of_log(const LogTold& log) {
+  Row row{log.last};
+  for (const LogTold::Run& run : log.runs) row.insert(row.end(), {run.first, run.number});
+  return row;
 }
 
-void add_steps(Json& json, const Story& story) {
-  json.field("firstStep", story.first_step());
-  json.rows("before", story.snapshots_before(), [&](const Story::Snapshot& it) {
-    json.open('[');
-    json.open('[');
-    for (const std::string& value : it.values) json.add(std::string_view(value));
-    json.close(']');
-    add_log(json, it.log);
-    json.close(']');
-  });
-  json.rows("steps", story.steps(), [&](const Story::Step& it) {
-    json.open('[');
-    json.add(std::uint64_t{it.host});
-    json.add(micros(it.at));
-    json.add(it.event);
-    json.add(truth(it.is_first));
-    json.open('[');
-    for (const Story::Step::Change& change : it.changes) {
-      json.add(std::uint64_t{change.value});
-      json.add(std::string_view(change.text));
-    }
-    json.close(']');
-    add_log(json, it.log);
-    json.close(']');
-  });
+Row row_of_snapshot(const Story::Snapshot& it) {
+  return {rows(it.values, std::identity()), row_of_log(it.log)};
 }
 
-void add_standings(Json& json, const Story& story) {
-  // Beyond the roles: a dead host.
-  const std::uint64_t dead = story.vocabulary().roles.size();
-  json.rows("standings", story.standings(), [&](const Story::Standing& it) {
-    const std::uint64_t role = it.is_up ? it.role : dead;
-    json.row(std::uint64_t{it.host}, micros(it.from), micros(it.to), role, it.epoch);
-  });
-  json.rows("faults", story.faults(), [&](const Story::Fault& it) {
-    json.open('[');
-    json.add(std::uint64_t{it.host});
-    json.add(micros(it.from));
-    json.add(micros(it.to));
-    json.add(it.name);
-    json.add(std::string_view(it.label()));
-    for (const Story::Link& link : it.cuts) json.row(std::uint64_t{link.from}, std::uint64_t{link.to});
-    json.close(']');
-  });
+Row row_of_step(const Story::Step& it) {
+  Row changes;
+  for (const Story::Step::Change& change : it.changes)
+    changes.insert(changes.end(), {change.value, change.text});
+  return {it.host, it.at, it.event, it.is_first, changes, it.log ? row_of_log(*it.log) : Row()};
 }
 
-void add_traffic(Json& json, const Story& story) {
-  json.rows("flights", story.flights(), [&](const Story::Flight& it) {
-    json.row(std::uint64_t{it.from}, std::uint64_t{it.to}, micros(it.sent), micros(it.ended),
-             std::uint64_t{it.told.kind}, static_cast<std::uint64_t>(it.fate), it.step_sent, it.step_heard,
-             it.call, it.told.places.first, it.told.places.last, std::string_view(it.told.text));
-  });
-  json.rows("writes", story.writes(), [&](const Story::Write& it) {
-    json.row(std::uint64_t{it.host}, micros(it.from), micros(it.to), truth(it.is_lost), it.step,
-             it.step_heard, it.told.places.first, it.told.places.last, std::string_view(it.told.text));
-  });
-  json.rows("moments", story.moments(), [&](const Story::Moment& it) {
-    json.row(std::uint64_t{it.host}, micros(it.at), it.step, std::string_view(it.text));
-  });
-  json.rows("entries", story.entries(), [&](const Story::Entry& it) {
-    json.open('[');
-    json.add(it.step);
-    json.add(it.told.index);
-    json.add(it.told.number);
-    json.open('[');
-    for (const std::string& request : it.told.requests) json.add(std::string_view(request));
-    json.close(']');
-    json.close(']');
-  });
+Row row_of_fault(const Story::Fault& it) {
+  Row row{it.host, it.from, it.to, it.name, it.label()};
+  for (const Story::Link& link : it.cuts) row.emplace_back(Row{link.from, link.to});
+  return row;
 }
 
-void add_calls(Json& json, const TimelineInput& input) {
-  json.rows("calls", input.story.calls(), [&](const Story::Call& it) {
-    json.row(it.process, micros(it.from), micros(it.to), static_cast<std::uint64_t>(it.end),
-             truth(input.calls_in_question.contains({it.process, it.from})), std::string_view(it.request),
-             std::string_view(it.answer));
-  });
+Row row_of_flight(const Story::Flight& it) {
+  return {it.from,
+          it.to,
+          it.sent,
+          it.ended,
+          it.told.kind,
+          std::to_underlying(it.fate),
+          it.step_sent,
+          it.step_heard,
+          it.call,
+          it.told.places.first,
+          it.told.places.last,
+          it.told.text};
 }
 
-void add_violation(Json& json, const std::optional<Violation>& violation) {
-  json.name("violation");
-  json.open('{');
-  if (violation) {
-    json.field("oracle", std::string_view(violation->oracle));
-    json.field("detail", std::string_view(message_of(*violation)));
-    json.field("rule", std::string_view(violation->rule));
-    json.field("step", violation->step);
-    json.field("at", micros(violation->at));
-    json.field("node", violation->node.value);
-    json.field("isOfAnswer", truth(violation->is_of_answer));
-  }
-  json.close('}');
+Row row_of_write(const Story::Write& it) {
+  return {it.host,
+          it.from,
+          it.to,
+          it.is_lost,
+          it.step,
+          it.step_heard,
+          it.told.places.first,
+          it.told.places.last,
+          it.told.text};
 }
 
-void add_cause(Json& json, const CauseCurve& cause) {
-  json.rows("cause", cause.points, [&](const CauseCurve::Point& it) {
-    json.row(it.event, micros(it.at), it.failures, it.branches);
-  });
-  json.field("jump", cause.jump_event);
+Row row_of_moment(const Story::Moment& it) { return {it.host, it.at, it.step, it.text}; }
+
+Row row_of_entry(const Story::Entry& it) {
+  return {it.step, it.told.index, it.told.number, rows(it.told.requests, std::identity())};
 }
 
-/// The rows of the flights that carry the value.
-void add_carriers(Json& json, const Story& story, std::string_view value) {
+Row row_of_point(const CauseCurve::Point& it) { return {it.event, it.at, it.failures, it.branches}; }
+
+Fields fields_of_violation(const Violation& it) {
+  return {{"oracle", it.oracle},
+          {"detail", message_of(it)},
+          {"rule", it.rule},
+          {"step", it.step},
+          {"at", it.at},
+          {"node", it.node.value},
+          {"isOfAnswer", it.is_of_answer}};
+}
+
+/// Returns the indexes of the flights that carry the value.
+Row carriers_of(const Story& story, std::string_view value) {
   const std::vector<std::string_view>& names = story.vocabulary().hosts;
   const auto name = [&](HostNumber host) { return host > 0 && host <= names.size() ? names[host - 1] : ""; };
-  std::uint64_t row = 0;
-  json.rows("carriers", story.flights(), [&](const Story::Flight& it) {
-    if (!value.empty() && carries_value(name(it.from), name(it.to), it.told.text, value)) json.add(row);
-    ++row;
-  });
+  Row carriers;
+  for (std::uint64_t index = 0; const Story::Flight& it : story.flights()) {
+    if (!value.empty() && carries_value(name(it.from), name(it.to), it.told.text, value))
+      carriers.emplace_back(index);
+    ++index;
+  }
+  return carriers;
 }
 
-std::string data_of(const TimelineInput& input) {
+Fields fields_of_page(const TimelineInput& input) {
   const Story& story = input.story;
-  Json json;
-  json.open('{');
-  json.field("title", std::string_view(input.title));
-  json.field("replay", std::string_view(input.replay));
-  json.field("exec", std::string_view(input.exec_command));
-  json.field("gdb", std::string_view(input.gdb_command));
-  json.field("checker", std::string_view(input.checker_says));
-  json.field("minimised", std::string_view(input.insight.minimised));
-  json.field("named", std::string_view(input.named_value));
-  json.field("hasPlots", truth(input.has_plots));
-  json.field("nodes", std::uint64_t{story.hosts()});
-  json.field("end", micros(story.end()));
-  add_violation(json, input.violation);
-  add_vocabulary(json, story.vocabulary());
-  add_standings(json, story);
-  add_steps(json, story);
-  add_traffic(json, story);
-  add_carriers(json, story, input.named_value);
-  add_calls(json, input);
-  add_cause(json, input.insight.cause);
-  json.close('}');
-  return json.finish();
+  const Vocabulary& words = story.vocabulary();
+  // A dead host has the role after the last one.
+  const auto row_of_standing = [&](const Story::Standing& it) {
+    return Row{it.host, it.from, it.to, it.is_up ? it.role : words.roles.size(), it.epoch};
+  };
+  const auto row_of_call = [&](const Story::Call& it) {
+    return Row{it.process,
+               it.from,
+               it.to,
+               std::to_underlying(it.end),
+               input.calls_in_question.contains({it.process, it.from}),
+               it.request,
+               it.answer};
+  };
+  return {{"title", input.title},
+          {"replay", input.replay},
+          {"exec", input.exec_command},
+          {"gdb", input.gdb_command},
+          {"checker", input.checker_says},
+          {"minimised", input.insight.minimised},
+          {"named", input.named_value},
+          {"hasPlots", input.has_plots},
+          {"nodes", story.hosts()},
+          {"end", story.end()},
+          {"violation", input.violation ? fields_of_violation(*input.violation) : Fields()},
+          {"roles", rows(words.roles, row_of_word)},
+          {"kinds", rows(words.kinds, row_of_word)},
+          {"values", rows(words.values, row_of_value)},
+          {"epoch", words.epoch},
+          {"clientPrefix", words.client_prefix},
+          {"names", rows(words.hosts, std::identity())},
+          {"standings", rows(story.standings(), row_of_standing)},
+          {"faults", rows(story.faults(), row_of_fault)},
+          {"firstStep", story.first_step()},
+          {"before", rows(story.snapshots_before(), row_of_snapshot)},
+          {"steps", rows(story.steps(), row_of_step)},
+          {"flights", rows(story.flights(), row_of_flight)},
+          {"writes", rows(story.writes(), row_of_write)},
+          {"moments", rows(story.moments(), row_of_moment)},
+          {"entries", rows(story.entries(), row_of_entry)},
+          {"carriers", carriers_of(story, input.named_value)},
+          {"calls", rows(story.calls(), row_of_call)},
+          {"cause", rows(input.insight.cause.points, row_of_point)},
+          {"jump", input.insight.cause.jump_event}};
 }
 
 }  // namespace
@@ -261,7 +211,7 @@ std::string data_of(const TimelineInput& input) {
 std::string timeline_page(const TimelineInput& input) {
   const std::size_t mark = kTemplate.find(kDataMark);
   std::string page(kTemplate.substr(0, mark));
-  page += data_of(input);
+  page += checker::script_escaped(Json(fields_of_page(input)).text());
   page += kTemplate.substr(mark + kDataMark.size());
   return page;
 }
