@@ -49,11 +49,8 @@ bool should_minimize(const Found& found) {
 }
 
 ExitCode cause(const Subject& subject, FailingRun& asked) {
-  const auto found = find(subject, asked);
-  if (!found) return kDamaged;
-  if (found->scenario.origin.failure == RunOrigin::Failure::Lost) return kUnknown;
-  end_work_on_signals();
-  if (!is_repeatable(asked, *found)) return is_interrupted() ? interrupted_code() : kViolation;
+  const auto found = find_repeatable(subject, asked);
+  if (!found) return found.error();
   CauseSettings settings;
   settings.start = found->start;
   const bool minimizes = should_minimize(*found);
@@ -82,10 +79,7 @@ ExitCode cause(const Subject& subject, FailingRun& asked) {
   if (cause->was_cut_short)
     fmt::print("The budget was used up before one step was singled out; raise --runs or --seconds.\n");
   if (!asked.evidence.is_unwanted) {
-    RunSettings run;
-    run.seed = asked.seed;
-    run.choices = settings.start.choices.get();
-    run.oracles_off = asked.invocation.oracles_off;
+    const RunSettings run = settings_for(asked.invocation, asked.seed, settings.start.choices.get());
     const EvidencePlace place = minimizes ? EvidencePlace{minimal_folder(asked)}
                                           : place_of(asked.invocation, asked.seed, asked.evidence);
     const std::string folder = leave_evidence(stdout, settings.trials.source(), run, asked.invocation, place,

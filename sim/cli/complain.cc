@@ -15,6 +15,11 @@ std::vector<std::string> g_warnings;
 
 void complain(std::string_view what) { fmt::print(stderr, "{}: {}\n", program_invocation_short_name, what); }
 
+ExitCode fail_with(ExitCode code, std::string_view what) {
+  complain(what);
+  return code;
+}
+
 void warn(std::string what) {
   complain("warning: " + what);
   g_warnings.push_back(std::move(what));

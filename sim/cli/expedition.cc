@@ -146,15 +146,11 @@ ExitCode explore_worlds(const ExpeditionOrder& order, const Atlas& atlas) {
   end_work_on_signals();
   for (const std::string& name : names) {
     const auto entry = std::ranges::find(atlas.entries, name, &Atlas::Entry::name);
-    if (entry == atlas.entries.end()) {
-      complain(fmt::format("unknown model '{}'; the models are:\n{}", name, list_text(atlas)));
-      return kUsage;
-    }
+    if (entry == atlas.entries.end())
+      return fail_with(kUsage,
+                       fmt::format("unknown model '{}'; the models are:\n{}", name, list_text(atlas)));
     const auto world = atlas.open(static_cast<std::size_t>(entry - atlas.entries.begin()), order.changes);
-    if (!world) {
-      complain(world.error());
-      return kUsage;
-    }
+    if (!world) return fail_with(kUsage, world.error());
     if (const ExitCode code = explore_world(name, *world, order); code != kWell) return code;
   }
   return kWell;

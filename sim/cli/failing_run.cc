@@ -33,54 +33,38 @@ std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
   };
   add_evidence(options, run.evidence);
   add_isolation(options, run.isolation);
-  options.push_back(
-      {.name = "--seconds",
-       .about = "end the search after this many wall-clock seconds",
-       .place = Bounded<double, std::optional<double>>{&run.wall_seconds, kSecondsMin, kSecondsMax}});
+  options.push_back({.name = "--seconds",
+                     .about = "end the search after this many wall-clock seconds",
+                     .place = OptionalAmount{&run.wall_seconds, kSecondsMin, kSecondsMax}});
   options.push_back(
       {.name = "--runs",
        .about = fmt::format("end the search after this many runs (default: {}, or as many as fit into 60 CPU "
                             "seconds for each job, if that is more)",
                             kAssuredRuns),
-       .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&run.runs, 1, kCountMax}});
+       .place = OptionalCount{&run.runs, 1, kCountMax}});
   return options;
 }
 
-std::optional<Found> find(const Subject& subject, FailingRun& run) {
+std::expected<Found, ExitCode> find_repeatable(const Subject& subject, FailingRun& run) {
   auto scenario = subject.read(run.invocation.scenario);
-  if (!scenario) {
-    complain(scenario.error());
-    return std::nullopt;
-  }
+  if (!scenario) return std::unexpected(fail_with(kDamaged, scenario.error()));
   run.invocation.arguments = scenario->arguments;
-  Trial start{run.seed, nullptr, std::nullopt};
-  if (!run.invocation.choices.empty()) {
-    auto list = read_choices(run.invocation.choices);
-    if (!list) {
-      complain(list.error());
-      return std::nullopt;
-    }
-    start.choices = std::make_shared<const ChoiceList>(std::move(*list));
-  } else {
-    follow_saved_failure(stdout, *scenario, run.isolation, run.invocation);
-  }
+  const auto choices = read_choices(run.invocation.choices);
+  if (!choices) return std::unexpected(fail_with(kDamaged, choices.error()));
+  if (*choices == nullptr) follow_saved_failure(stdout, *scenario, run.isolation, run.invocation);
   run.invocation.origin = scenario->origin;
   scenario->runs = isolate(scenario->runs, run.jobs + 1, run.isolation);
-  return Found{std::move(*scenario), std::move(start)};
-}
-
-bool is_repeatable(const FailingRun& run, const Found& found) {
-  if (found.scenario.origin.failure == RunOrigin::Failure::Unchanged) return true;
-  RunSettings settings;
-  settings.seed = run.seed;
-  settings.choices = found.start.choices.get();
-  settings.oracles_off = run.invocation.oracles_off;
+  if (scenario->origin.failure == RunOrigin::Failure::Lost) return std::unexpected(kUnknown);
+  end_work_on_signals();
+  Found found{std::move(*scenario), {run.seed, *choices, std::nullopt}};
+  if (found.scenario.origin.failure == RunOrigin::Failure::Unchanged) return found;
+  RunSettings settings = settings_for(run.invocation, run.seed, choices->get());
   settings.is_trial = true;
   const RunnerSource limited = with_run_limit(found.scenario.runs, std::nullopt);
   const RunResult result = with_determinism_check(limited, [](std::uint64_t) { return true; })()(settings);
-  if (!is_nondeterministic(result) && !result.was_interrupted) return true;
+  if (!is_nondeterministic(result) && !result.was_interrupted) return found;
   fmt::print("{}", verdict_text(run.invocation, result));
-  return false;
+  return std::unexpected(is_interrupted() ? interrupted_code() : kViolation);
 }
 
 TrialSettings trials_of(const FailingRun& run, const ScenarioFile& scenario) {

@@ -1,6 +1,7 @@
 #pragma once
 // A failing run that is to be looked into: named by its seed or its choices, for so long, on so many threads.
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,16 +28,14 @@ struct FailingRun {
 /// The options that name it.
 std::vector<Option> options_of(FailingRun& run, const Subject& subject);
 
-/// The scenario, and the run itself. A word on standard error, and nothing, if one cannot be read. This
-/// completes the invocation.
+/// The scenario, and the run itself.
 struct Found {
   ScenarioFile scenario;
   Trial start;
 };
-std::optional<Found> find(const Subject& subject, FailingRun& run);
-
-/// Whether the run is the same each time, as every search requires. Prints the violation if it is not.
-bool is_repeatable(const FailingRun& run, const Found& found);
+/// Reads the run, completes the invocation, and checks that the run is the same each time, as every search
+/// requires. Otherwise it prints the reason, and returns the exit code. From then on, signals end the work.
+std::expected<Found, ExitCode> find_repeatable(const Subject& subject, FailingRun& run);
 
 /// Trials of it from now on, until the budget is used up or a signal comes.
 TrialSettings trials_of(const FailingRun& run, const ScenarioFile& scenario);

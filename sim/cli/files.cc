@@ -35,12 +35,13 @@ std::expected<std::vector<std::string>, std::string> scenario_files(const std::v
   return files;
 }
 
-std::expected<ChoiceList, std::string> read_choices(const std::string& path) {
+std::expected<std::shared_ptr<const ChoiceList>, std::string> read_choices(const std::string& path) {
+  if (path.empty()) return nullptr;
   const auto text = read_input(path, {"a list of choices", 256});
   if (!text) return std::unexpected(text.error());
   auto list = list_of(*text);
   if (!list) return std::unexpected(fmt::format("{}: {}", path, list.error()));
-  return list;
+  return std::make_shared<const ChoiceList>(std::move(*list));
 }
 
 bool write_file(const std::string& path, const std::string& text) {

@@ -61,10 +61,7 @@ ExitCode hash_checkpoints(const AskedToHash& asked, const ScenarioFile& scenario
 
 ExitCode hash(const Subject& subject, const AskedToHash& asked) {
   auto scenario = subject.read(asked.scenario);
-  if (!scenario) {
-    complain(scenario.error());
-    return kDamaged;
-  }
+  if (!scenario) return fail_with(kDamaged, scenario.error());
   take_recorded_choices(*scenario);
   scenario->runs =
       with_run_limit(isolate(scenario->runs, asked.campaign.job_count, asked.isolation), std::nullopt);

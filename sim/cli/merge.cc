@@ -165,10 +165,7 @@ void print_merged(std::FILE* out, const CampaignReport& report) {
 
 ExitCode merge_results(const MergeRequest& request) {
   const auto campaigns = read_parts(request.paths);
-  if (!campaigns) {
-    complain(campaigns.error());
-    return kDamaged;
-  }
+  if (!campaigns) return fail_with(kDamaged, campaigns.error());
   std::FILE* out = request.files.takes_standard_output() ? stderr : stdout;
   std::vector<CampaignReport> reports;
   for (const auto& parts : *campaigns) print_merged(out, reports.emplace_back(merged_report(parts)));

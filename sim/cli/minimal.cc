@@ -80,10 +80,7 @@ ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found
   if (run.evidence.is_unwanted) return kViolation;
   const fs::path folder = minimal_folder(run);
   const fs::path file = folder / (folder.filename().string() + ".textproto");
-  RunSettings smallest;
-  smallest.seed = run.seed;
-  smallest.choices = &minimized->smallest.choices;
-  smallest.oracles_off = run.invocation.oracles_off;
+  const RunSettings smallest = settings_for(run.invocation, run.seed, &minimized->smallest.choices);
   const Invocation invocation = with_evidence(run.invocation, {folder.string()});
   const std::string written = leave_evidence(out, found.scenario.runs(), smallest, invocation,
                                              {folder.string()}, {to_text(minimized->smallest.choices), {}});

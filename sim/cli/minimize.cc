@@ -38,11 +38,8 @@ ExitCode leave_test_of_core(const Subject& subject, const AskedToMinimize& asked
 }
 
 ExitCode minimize_run(const Subject& subject, AskedToMinimize& asked) {
-  const auto found = find(subject, asked.run);
-  if (!found) return kDamaged;
-  if (found->scenario.origin.failure == RunOrigin::Failure::Lost) return kUnknown;
-  end_work_on_signals();
-  if (!is_repeatable(asked.run, *found)) return is_interrupted() ? interrupted_code() : kViolation;
+  const auto found = find_repeatable(subject, asked.run);
+  if (!found) return found.error();
   ExitCode code = leave_minimal(stdout, asked.run, *found, asked.save);
   if (code == kViolation && !is_interrupted()) code = leave_test_of_core(subject, asked);
   return is_interrupted() && code == kViolation ? interrupted_code() : code;

@@ -36,7 +36,7 @@ std::uint64_t seed_of(const Verb& verb) {
   const Option* const option = find_option(verb, "--seed");
   if (option == nullptr) return 1;
   if (const auto* seed = std::get_if<Bounded<std::uint64_t>>(&option->place)) return *seed->place;
-  return std::get<Bounded<std::uint64_t, std::optional<std::uint64_t>>>(option->place).place->value_or(1);
+  return std::get<OptionalCount>(option->place).place->value_or(1);
 }
 
 bool asks_for_other_runs(const Verb& verb, const GivenOptions& options) {

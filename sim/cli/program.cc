@@ -88,17 +88,13 @@ GivenOptions given_options(CLI::App& command) {
 }
 
 ExitCode perform(const Verb& verb, CLI::App& command) {
-  if (const std::string complaint = open_named_failure(verb, given_options(command)); !complaint.empty()) {
-    complain(complaint);
-    return kDamaged;
-  }
+  if (const std::string complaint = open_named_failure(verb, given_options(command)); !complaint.empty())
+    return fail_with(kDamaged, complaint);
   for (const Option& option : verb.options) {
     if (option.set_default && command.count(option.name) == 0) option.set_default();
     if (!option.is_output) continue;
     const std::string complaint = claim_output(option.name, *std::get<std::string*>(option.place));
-    if (complaint.empty()) continue;
-    complain(complaint);
-    return kUsage;
+    if (!complaint.empty()) return fail_with(kUsage, complaint);
   }
   return verb.act();
 }
@@ -139,11 +135,9 @@ int simulate(const Subject& subject, int argc, char** argv) {
     for (std::size_t i = 0; i < verbs.size(); ++i)
       if (commands[i]->parsed()) return perform(verbs[i], *commands[i]);
   } catch (const std::system_error& error) {
-    complain(std::string(error.what()) + "; try fewer --jobs, or --in-process");
-    return kUnknown;
+    return fail_with(kUnknown, std::string(error.what()) + "; try fewer --jobs, or --in-process");
   } catch (const std::bad_alloc&) {
-    complain(kOutOfMemory);
-    return kDamaged;
+    return fail_with(kDamaged, kOutOfMemory);
   }
   return kUsage;
 }

@@ -94,29 +94,23 @@ ExitCode stop_early(AskedToReplay& asked, const ScenarioFile& scenario, RunSetti
   const Runner runner = with_run_limit(isolate(scenario.runs, 1, asked.isolation), std::nullopt)();
   if (!asked.last_step) {
     const auto step = find_moment(asked.moment, runner, settings);
-    if (!step) {
-      complain(step.error());
-      return kUsage;
-    }
+    if (!step) return fail_with(kUsage, step.error());
     asked.last_step = *step;
   }
   stop_after_step(settings, *asked.last_step);
   if (!asked.core_host.empty()) {
-    if (!scenario.has_core_files) {
-      complain("--core is for external programs; use --in-process and a debugger for this scenario");
-      return kUsage;
-    }
+    if (!scenario.has_core_files)
+      return fail_with(kUsage,
+                       "--core is for external programs; use --in-process and a debugger for this scenario");
     settings.core_host = asked.core_host;
     settings.core_directory = evidence_folder(asked.invocation, asked.seed, asked.evidence.folder,
                                               fmt::format("-step-{}", asked.last_step.value_or(0)))
                                   .string();
     std::error_code error;
     std::filesystem::create_directories(settings.core_directory, error);
-    if (error) {
-      complain(fmt::format("{}: {}; choose another directory with --out", settings.core_directory,
-                           error.message()));
-      return kCannotWrite;
-    }
+    if (error)
+      return fail_with(kCannotWrite, fmt::format("{}: {}; choose another directory with --out",
+                                                 settings.core_directory, error.message()));
     remove_core_files(settings.core_directory);
   }
   const RunResult result = runner(settings);
@@ -126,45 +120,29 @@ ExitCode stop_early(AskedToReplay& asked, const ScenarioFile& scenario, RunSetti
   if (result.violation) tell_verdict(stdout, asked.invocation, result);
   const std::string cores = asked.core_host.empty() ? "" : explain_core_files(settings.core_directory);
   fmt::print("{}", cores);
-  if (!asked.core_host.empty() && cores.empty()) {
-    complain(fmt::format("--core: no process runs on {} at this step; the hosts are: {}",
-                         single_line(asked.core_host), fmt::join(result.host_names, ", ")));
-    return kUsage;
-  }
+  if (!asked.core_host.empty() && cores.empty())
+    return fail_with(kUsage, fmt::format("--core: no process runs on {} at this step; the hosts are: {}",
+                                         single_line(asked.core_host), fmt::join(result.host_names, ", ")));
   return result.violation ? kViolation : kUnknown;
 }
 
 ExitCode replay(const Subject& subject, AskedToReplay& asked) {
   auto scenario = subject.read(asked.invocation.scenario);
-  if (!scenario) {
-    complain(scenario.error());
-    return kDamaged;
-  }
+  if (!scenario) return fail_with(kDamaged, scenario.error());
   asked.invocation.arguments = scenario->arguments;
-  ChoiceList list;
+  const auto choices = read_choices(asked.invocation.choices);
+  if (!choices) return fail_with(kDamaged, choices.error());
   Recording record;
-  RunSettings settings;
-  settings.seed = asked.seed;
-  settings.oracles_off = asked.invocation.oracles_off;
+  RunSettings settings = settings_for(asked.invocation, asked.seed, choices->get());
   settings.keep_history = !asked.history_out.empty();
   if (!asked.is_quiet) settings.trace = [](const std::string& line) { fmt::print("{}\n", line); };
   if (!asked.choices_out.empty() || !asked.sparse_out.empty()) settings.record = &record;
-  if (!asked.invocation.choices.empty()) {
-    auto read = read_choices(asked.invocation.choices);
-    if (!read) {
-      complain(read.error());
-      return kDamaged;
-    }
-    list = std::move(*read);
-    settings.choices = &list;
-  }
   const bool stops_early = asked.last_step || !asked.moment.empty() || !asked.core_host.empty();
-  if (stops_early && (settings.record != nullptr || settings.keep_history || asked.wants_report)) {
-    complain(
+  if (stops_early && (settings.record != nullptr || settings.keep_history || asked.wants_report))
+    return fail_with(
+        kUsage,
         "--at, --core and --stop-at-step cannot be combined with --save-choices, --save-sparse, --history or "
         "--report");
-    return kUsage;
-  }
   if (settings.choices == nullptr) follow_saved_failure(stdout, *scenario, asked.isolation, asked.invocation);
   asked.invocation.origin = scenario->origin;
   if (stops_early) return stop_early(asked, *scenario, settings);
@@ -201,35 +179,38 @@ Verb replay_verb(const Subject& subject, const std::string& program) {
   add_evidence(options, asked->evidence);
   options.push_back(report_option(asked->wants_report));
   add_isolation(options, asked->isolation);
-  const std::vector<Option> files{
-      {.name = "--choices",
-       .about = "take the choices from this file instead of the seed; a `sparse` list may be edited, and "
-                "choices missing from it take their default",
-       .place = &asked->invocation.choices},
-      {.name = "--save-choices",
-       .about = "write every choice to this file",
-       .place = &asked->choices_out,
-       .is_output = true},
-      {.name = "--save-sparse",
-       .about = "write the non-default choices to this file",
-       .place = &asked->sparse_out,
-       .is_output = true},
-      {.name = "--history",
-       .about = "write the client history to this file as EDN",
-       .place = &asked->history_out,
-       .is_output = true},
-      moment_option(asked->moment, "end the run at this moment, without a verdict"),
-      {.name = "--stop-at-step",
-       .about = "as --at with a step, but the run may also end before it",
-       .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->last_step, 1, kEventsMax},
-       .excludes = "--at"},
-      {.name = "--core",
-       .about =
-           "write a core file of each process of this host, at the moment of --at or else at the violation",
-       .place = &asked->core_host},
-      {.name = "--quiet", .about = "print only the statistics and the verdict", .place = &asked->is_quiet},
-  };
-  options.insert(options.end(), files.begin(), files.end());
+  options.insert(
+      options.end(),
+      {
+          {.name = "--choices",
+           .about = "take the choices from this file instead of the seed; a `sparse` list may be edited, and "
+                    "choices missing from it take their default",
+           .place = &asked->invocation.choices},
+          {.name = "--save-choices",
+           .about = "write every choice to this file",
+           .place = &asked->choices_out,
+           .is_output = true},
+          {.name = "--save-sparse",
+           .about = "write the non-default choices to this file",
+           .place = &asked->sparse_out,
+           .is_output = true},
+          {.name = "--history",
+           .about = "write the client history to this file as EDN",
+           .place = &asked->history_out,
+           .is_output = true},
+          moment_option(asked->moment, "end the run at this moment, without a verdict"),
+          {.name = "--stop-at-step",
+           .about = "as --at with a step, but the run may also end before it",
+           .place = OptionalCount{&asked->last_step, 1, kEventsMax},
+           .excludes = "--at"},
+          {.name = "--core",
+           .about = "write a core file of each process of this host, at the moment of --at or else at the "
+                    "violation",
+           .place = &asked->core_host},
+          {.name = "--quiet",
+           .about = "print only the statistics and the verdict",
+           .place = &asked->is_quiet},
+      });
   return {"replay", "run one seed and print its trace", std::move(options),
           [&subject, asked] { return replay(subject, *asked); }};
 }

@@ -171,7 +171,7 @@ class Campaign {
   /// After run(). False if a report was asked for and cannot be written.
   bool write_report(const Invocation& invocation) const {
     if (!asked_.wants_report || !seed_to_report_ || is_interrupted()) return true;
-    const RunSettings settings = settings_of_seed(*seed_to_report_);
+    const RunSettings settings = settings_for(invocation, *seed_to_report_, nullptr);
     return leave_report(asked_.out, scenario_.runs(), settings, invocation,
                         place_of(invocation, settings.seed, asked_.evidence));
   }
@@ -231,9 +231,7 @@ class Campaign {
       return !settings.is_over() && (!settings.stops_at_violation || report_.sum.violations == 0);
     };
     for (std::uint64_t i = 0; i < seed_count && goes_on(); ++i) {
-      RunSettings first;
-      first.seed = asked_.campaign.first_seed + i;
-      first.oracles_off = settings.oracles_off;
+      RunSettings first = settings_of_seed(asked_.campaign.first_seed + i);
       first.at_site = kNoSiteFault;
       first.lists_sites = true;
       first.passed_violations_max = kPassedViolationsMax;
@@ -313,10 +311,7 @@ class Campaign {
   }
 
   RunSettings settings_of_seed(std::uint64_t seed) const {
-    RunSettings settings;
-    settings.seed = seed;
-    settings.oracles_off = asked_.campaign.oracles_off;
-    return settings;
+    return settings_for(report_.invocation, seed, nullptr);
   }
 
   /// Of the run that ends at this failure.
@@ -435,20 +430,14 @@ class Campaign {
   std::map<std::uint64_t, EventLog> unrepeated_;
 };
 
-std::optional<std::vector<ScenarioFile>> read_all(const Subject& subject,
-                                                  const std::vector<std::string>& paths) {
+std::expected<std::vector<ScenarioFile>, std::string> read_all(const Subject& subject,
+                                                               const std::vector<std::string>& paths) {
   const auto files = scenario_files(paths);
-  if (!files) {
-    complain(files.error());
-    return std::nullopt;
-  }
+  if (!files) return std::unexpected(files.error());
   std::vector<ScenarioFile> scenarios;
   for (const std::string& file : *files) {
     auto scenario = subject.read(file);
-    if (!scenario) {
-      complain(scenario.error());
-      return std::nullopt;
-    }
+    if (!scenario) return std::unexpected(scenario.error());
     scenarios.push_back(std::move(*scenario));
   }
   return scenarios;
@@ -498,19 +487,15 @@ ExitCode report_early_interruption(const AskedToRun& asked) {
 
 ExitCode run(const Subject& subject, const AskedToRun& asked) {
   const auto scenarios = read_all(subject, asked.paths);
+  if (!scenarios) complain(scenarios.error());
   if (!scenarios) return is_interrupted() ? report_early_interruption(asked) : kDamaged;
   std::vector<AskedToRun> requests;
   for (const ScenarioFile& scenario : *scenarios) {
     auto request = request_for(asked, scenario);
-    if (!request) {
-      complain(request.error());
-      return kUsage;
-    }
+    if (!request) return fail_with(kUsage, request.error());
     requests.push_back(std::move(*request));
-    if (const std::string error = sites_complaint(scenario); asked.each_site.is_wanted && !error.empty()) {
-      complain(error);
-      return kDamaged;
-    }
+    if (const std::string error = sites_complaint(scenario); asked.each_site.is_wanted && !error.empty())
+      return fail_with(kDamaged, error);
   }
   end_work_on_signals();
   const Clock::time_point begin = Clock::now();
@@ -596,20 +581,18 @@ Verb run_verb(const Subject& subject, const std::string& program) {
        .need = Option::Need::MustBeThere},
       {.name = "--seed",
        .about = "first seed (default 1)",
-       .place =
-           Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->seed, 0,
-                                                                std::numeric_limits<std::uint64_t>::max()}},
+       .place = OptionalCount{&asked->seed, 0, std::numeric_limits<std::uint64_t>::max()}},
       oracles_off_option(asked->campaign.oracles_off, subject),
       {.name = "--runs",
        .about =
            "number of consecutive seeds per scenario; a maximum if --seconds is given (default 1; for real "
            "programs without --seed or a fault at sites, the plan of at least 16 or until the first "
            "violation)",
-       .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->runs, 1, kCountMax}},
+       .place = OptionalCount{&asked->runs, 1, kCountMax}},
       {.name = "--seconds",
        .about = "start no more runs after this many wall-clock seconds, shared among all scenarios, and "
                 "interrupt those that do not end soon after",
-       .place = Bounded<double, std::optional<double>>{&asked->seconds, kSecondsMin, kSecondsMax}},
+       .place = OptionalAmount{&asked->seconds, kSecondsMin, kSecondsMax}},
       jobs_option(asked->campaign.job_count, asked->isolation),
       {.name = "--shard",
        .about = "I/N: run only the I-th of N shares of the seeds, counting from 0 or 1; combine the results "
@@ -639,8 +622,7 @@ Verb run_verb(const Subject& subject, const std::string& program) {
   add_evidence(options, asked->evidence);
   options.push_back(report_option(asked->wants_report));
   for (Option& option : asked->files.options()) options.push_back(std::move(option));
-  const std::vector<Option> results = results_options(*asked);
-  options.insert(options.end(), results.begin(), results.end());
+  for (Option& option : results_options(*asked)) options.push_back(std::move(option));
   return {"run", "run many seeds of one or more scenarios and summarise the results", std::move(options),
           [&subject, asked] {
             if (asked->files.takes_standard_output()) asked->out = stderr;

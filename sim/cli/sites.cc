@@ -26,14 +26,10 @@ struct SitesRequest {
 
 ExitCode list_sites(const Subject& subject, SitesRequest& request) {
   auto scenario = subject.read(request.invocation.scenario);
-  if (const std::string error = scenario ? sites_complaint(*scenario) : scenario.error(); !error.empty()) {
-    complain(error);
-    return kDamaged;
-  }
+  if (const std::string error = scenario ? sites_complaint(*scenario) : scenario.error(); !error.empty())
+    return fail_with(kDamaged, error);
   take_recorded_choices(*scenario);
-  RunSettings settings;
-  settings.seed = request.seed;
-  settings.oracles_off = request.invocation.oracles_off;
+  RunSettings settings = settings_for(request.invocation, request.seed, nullptr);
   settings.at_site = kNoSiteFault;
   settings.lists_sites = true;
   const RunResult result =

@@ -21,6 +21,9 @@ struct Bounded {
   Value max{};
 };
 
+using OptionalCount = Bounded<std::uint64_t, std::optional<std::uint64_t>>;
+using OptionalAmount = Bounded<double, std::optional<double>>;
+
 struct Option {
   enum class Need : std::uint8_t { MayBeLeftOut, MustBeThere };
 
@@ -29,8 +32,7 @@ struct Option {
   std::string about;
   /// Where what was said goes; what stands there is the default. A bool is true where the option is there.
   std::variant<bool*, std::string*, std::vector<std::string>*, Bounded<std::uint64_t>, Bounded<std::uint32_t>,
-               Bounded<double>, Bounded<std::uint64_t, std::optional<std::uint64_t>>,
-               Bounded<double, std::optional<double>>>
+               Bounded<double>, OptionalCount, OptionalAmount>
       place;
   Need need = Need::MayBeLeftOut;
   /// What is wrong with the words, as a sentence; empty: nothing.

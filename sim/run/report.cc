@@ -58,6 +58,14 @@ std::string replay_command(const Invocation& invocation, std::uint64_t seed) {
   return command_for("replay", invocation, seed);
 }
 
+RunSettings settings_for(const Invocation& invocation, std::uint64_t seed, const ChoiceList* choices) {
+  RunSettings settings;
+  settings.seed = seed;
+  settings.oracles_off = invocation.oracles_off;
+  settings.choices = choices;
+  return settings;
+}
+
 std::string campaign_command(const Invocation& invocation) {
   return command_with("run", invocation, invocation.at_site.empty() ? "--runs 100" : "--each-site");
 }

@@ -32,6 +32,8 @@ struct Invocation {
 
 /// The one command that makes exactly this run again. It names the run's evidence, if that is known.
 std::string replay_command(const Invocation& invocation, std::uint64_t seed);
+/// Returns the settings of that run. `choices` may be null, and must outlive them.
+RunSettings settings_for(const Invocation& invocation, std::uint64_t seed, const ChoiceList* choices);
 /// The campaign that would show whether the bug behind this run is fixed.
 std::string campaign_command(const Invocation& invocation);
 /// Adds the violation, for commands that name no evidence.

@@ -307,8 +307,6 @@ void apply_shared_flags(const Flags& flags, std::uint32_t timeout_ms, proto::Pla
 }  // namespace
 
 std::vector<Option> options_of(Flags& flags) {
-  using Count = Bounded<std::uint64_t, std::optional<std::uint64_t>>;
-  using Amount = Bounded<double, std::optional<double>>;
   return {
       {.name = "-w,--workload",
        .about = fmt::format("run the program that follows `--` as each node, under one of these workloads: "
@@ -322,7 +320,7 @@ std::vector<Option> options_of(Flags& flags) {
       {.name = "--cpus",
        .about = "number of CPUs that an external program sees; one thread runs at a time (default 4; 2 for "
                 "servers)",
-       .place = Count{&flags.cpus, 1, kCpusMax}},
+       .place = OptionalCount{&flags.cpus, 1, kCpusMax}},
       {.name = "--file-system",
        .about = "what a power cut may do to an external program's files: posix (the default of nodes) or the "
                 "kinder ext4",
@@ -350,7 +348,7 @@ std::vector<Option> options_of(Flags& flags) {
        .about =
            "percentage of the seeds in which threads of real programs are held between two instructions, to "
            "find races (default 50, or 100 with --hold-in); 0 turns that off, as --nemesis none does",
-       .place = Count{&flags.holds_percent, 0, 100}},
+       .place = OptionalCount{&flags.holds_percent, 0, 100}},
       {.name = "--hold-in",
        .about = "hold threads only in the functions and libraries whose names contain one of these "
                 "comma-separated patterns; `*` stands for any text",
@@ -360,14 +358,14 @@ std::vector<Option> options_of(Flags& flags) {
        .place = &flags.wants_coverage},
       {.name = "--node-count",
        .about = "number of external nodes (default 3)",
-       .place = Count{&flags.node_count, 1, 30}},
+       .place = OptionalCount{&flags.node_count, 1, 30}},
       {.name = "--time-limit",
        .about = "simulated seconds of requests and faults (default 10 for nodes)",
-       .place = Amount{&flags.time_limit, 0.1, 3'600}},
+       .place = OptionalAmount{&flags.time_limit, 0.1, 3'600}},
       {.name = "--rate",
        .about = "approximate requests per simulated second of a workload (default 20 for nodes); for nodes, "
                 "0 makes none until the faults have ended",
-       .place = Amount{&flags.rate, 0, 100'000}},
+       .place = OptionalAmount{&flags.rate, 0, 100'000}},
       {.name = "--concurrency",
        .about = "number of clients of a workload; 2n means two per node or server (default 2n for nodes, and "
                 "3 for servers)",
@@ -378,7 +376,7 @@ std::vector<Option> options_of(Flags& flags) {
            }},
       {.name = "--latency",
        .about = "mean network delay, in ms (default: varies by seed)",
-       .place = Amount{&flags.latency, 0, 10'000}},
+       .place = OptionalAmount{&flags.latency, 0, 10'000}},
       {.name = "--latency-dist",
        .about = "distribution of --latency: constant, uniform or exponential; the clients of nodes then have "
                 "no latency",
@@ -397,7 +395,7 @@ std::vector<Option> options_of(Flags& flags) {
        .complaint = nemesis_complaint},
       {.name = "--nemesis-interval",
        .about = "mean simulated seconds between the faults of external programs (default 2)",
-       .place = Amount{&flags.nemesis_interval, 0.01, 3'600}},
+       .place = OptionalAmount{&flags.nemesis_interval, 0.01, 3'600}},
       {.name = "--topology",
        .about =
            "neighbours in the broadcast workload: grid (the default), line, total, tree2, tree3 or tree4",
@@ -425,16 +423,16 @@ std::vector<Option> options_of(Flags& flags) {
        .place = &flags.allows_silent_nodes},
       {.name = "--stall-permille",
        .about = "how often a thread stalls for up to 300 ms (default for nodes: 0 to 10, by seed)",
-       .place = Count{&flags.stall_permille, 0, 1'000}},
+       .place = OptionalCount{&flags.stall_permille, 0, 1'000}},
       {.name = "--key-count",
        .about = "keys in use at once in the register, kafka and transaction workloads",
-       .place = Count{&flags.key_count, 1, 1'000}},
+       .place = OptionalCount{&flags.key_count, 1, 1'000}},
       {.name = "--max-txn-length",
        .about = "most operations in a transaction (default 4)",
-       .place = Count{&flags.max_txn_length, 1, 1'000}},
+       .place = OptionalCount{&flags.max_txn_length, 1, 1'000}},
       {.name = "--max-writes-per-key",
        .about = "writes after which a workload replaces a key (default 16)",
-       .place = Count{&flags.max_writes_per_key, 1, 1'000'000}},
+       .place = OptionalCount{&flags.max_writes_per_key, 1, 1'000'000}},
   };
 }
 

@@ -302,14 +302,12 @@ Verb init_verb(const std::vector<std::string>& command, std::function<std::files
       }
       return kWell;
     } catch (const InitFailure& failure) {
-      complain(single_line(failure.what));
-      return failure.code;
+      return fail_with(failure.code, single_line(failure.what));
     } catch (const CannotSimulate& error) {
-      complain(single_line(error.what()));
-      return kDamaged;
+      return fail_with(kDamaged, single_line(error.what()));
     } catch (const std::filesystem::filesystem_error& error) {
-      complain(single_line(fmt::format("{}: {}", error.path1().string(), error.code().message())));
-      return kDamaged;
+      return fail_with(kDamaged,
+                       single_line(fmt::format("{}: {}", error.path1().string(), error.code().message())));
     }
   };
   return {
@@ -328,8 +326,7 @@ Verb init_verb(const std::vector<std::string>& command, std::function<std::files
        {.name = "--hosts",
         .about = "number of hosts that run the command, in which $HOST, $INDEX and $PEERS are replaced "
                  "(default 1)",
-        .place =
-            Bounded<std::uint64_t, std::optional<std::uint64_t>>{&request->host_count, 1, kInitHostsMax}},
+        .place = OptionalCount{&request->host_count, 1, kInitHostsMax}},
        {.name = "--peer",
         .about = "the form of each entry of $PEERS, such as '$HOST:7000' (default: the host's name)",
         .place = &request->peer}},

@@ -27,33 +27,19 @@ using InspectorMaker = std::function<std::unique_ptr<Inspector>(const Inspector:
 
 ExitCode inspect_scenario(const Subject& subject, InspectionOptions& options, const InspectorMaker& make) {
   auto scenario = subject.read(options.invocation.scenario);
-  if (!scenario) {
-    complain(scenario.error());
-    return kDamaged;
-  }
-  if (!scenario->has_core_files) {
-    complain("this scenario has no real programs; debug it with `replay --in-process`");
-    return kUsage;
-  }
+  if (!scenario) return fail_with(kDamaged, scenario.error());
+  if (!scenario->has_core_files)
+    return fail_with(kUsage, "this scenario has no real programs; debug it with `replay --in-process`");
   options.invocation.arguments = scenario->arguments;
-  RunSettings settings;
-  settings.seed = options.seed;
-  settings.oracles_off = options.invocation.oracles_off;
-  ChoiceList list;
-  if (options.invocation.choices.empty()) {
+  const auto choices = read_choices(options.invocation.choices);
+  if (!choices) return fail_with(kDamaged, choices.error());
+  if (*choices == nullptr)
     follow_saved_failure(stderr, *scenario, options.request.isolation, options.invocation);
-  } else if (auto read = read_choices(options.invocation.choices)) {
-    list = std::move(*read);
-    settings.choices = &list;
-  } else {
-    complain(read.error());
-    return kDamaged;
-  }
+  const RunSettings settings = settings_for(options.invocation, options.seed, choices->get());
   try {
     return make(options.request)->inspect(scenario->runs, settings);
   } catch (const CannotSimulate& error) {
-    complain(error.what());
-    return kDamaged;
+    return fail_with(kDamaged, error.what());
   }
 }
 

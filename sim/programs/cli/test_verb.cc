@@ -110,8 +110,7 @@ Verb test_verb(Verb run, Flags& flags, TraceFilter& filter) {
   *std::get<bool*>(option_named(run, "--report").place) = true;
   *std::get<std::string*>(option_named(run, "--out").place) = "store";
   // As in Maelstrom, a test is one run, which is what `run` makes of a given seed.
-  using Count = Bounded<std::uint64_t, std::optional<std::uint64_t>>;
-  *std::get<Count>(option_named(run, "--seed").place).place = 1;
+  *std::get<OptionalCount>(option_named(run, "--seed").place).place = 1;
   option_named(run, "--runs").about =
       "number of consecutive seeds (default 1); a maximum if --seconds is given";
   option_named(run, "--runs").name = "--test-count,--runs";
@@ -121,10 +120,8 @@ Verb test_verb(Verb run, Flags& flags, TraceFilter& filter) {
   });
   for (Option& option : maelstrom_options(*request)) run.options.push_back(std::move(option));
   const auto act = [request, &flags, &filter, act_as_run = run.act] {
-    if (flags.bin.empty() && flags.command.empty()) {
-      complain("no program to run as the nodes; add --bin FILE");
-      return kUsage;
-    }
+    if (flags.bin.empty() && flags.command.empty())
+      return fail_with(kUsage, "no program to run as the nodes; add --bin FILE");
     flags.command.insert(flags.command.begin(), request->arguments.begin(), request->arguments.end());
     const std::size_t named_nodes = split_list(request->node_list).size() + request->nodes.size();
     if (!flags.node_count && named_nodes != 0) flags.node_count = named_nodes;

@@ -56,8 +56,7 @@ class GdbInspector final : public Inspector, DebuggerHost {
 
   ExitCode inspect(const RunnerSource& runs, RunSettings settings) override {
     if (!run_tool({"gdb", "--version"})) {
-      complain("gdb is not installed, or not in PATH");
-      return kDamaged;
+      return fail_with(kDamaged, "gdb is not installed, or not in PATH");
     }
     const ExitCode code = Inspector::inspect(runs, std::move(settings));
     if (gdb_id_ == 0) return code;
