@@ -33,11 +33,6 @@ namespace {
 constexpr const char* kOneHistory =
     "driver: a run has one history, so a block with a workload excludes others with a workload or a model";
 
-/// Only cluster_of() catches what this throws.
-void require_scenario(bool is_ok, const std::string& what) {
-  if (!is_ok) throw CannotSimulate(what);
-}
-
 template <class Block>
 std::shared_ptr<const std::vector<CopiedFile>> read_files(const Block& block) {
   FileCopies copies;
@@ -49,7 +44,7 @@ std::shared_ptr<const std::vector<CopiedFile>> read_files(const Block& block) {
 void check_host_name(const std::string& name) {
   constexpr std::size_t kNameSizeMax = 253;
   const std::string lower = boost::to_lower_copy(name);
-  require_scenario(
+  require_input(
       name.size() <= kNameSizeMax &&
           lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos &&
           name.find_first_not_of("0123456789.") != std::string::npos && !name.starts_with('.') &&
@@ -60,15 +55,15 @@ void check_host_name(const std::string& name) {
 void add_host(Cluster& cluster, HostSetup host) {
   check_host_name(host.name);
   const auto has_its_name = [&](const HostSetup& other) { return boost::iequals(other.name, host.name); };
-  require_scenario(std::ranges::none_of(cluster.hosts, has_its_name),
-                   fmt::format("two hosts are called {}; drivers run on c1, c2 and so on, and setup and "
-                               "check on hosts of those names",
-                               host.name));
-  require_scenario(
+  require_input(std::ranges::none_of(cluster.hosts, has_its_name),
+                fmt::format("two hosts are called {}; drivers run on c1, c2 and so on, and setup and "
+                            "check on hosts of those names",
+                            host.name));
+  require_input(
       cluster.hosts.size() < kHostsMax,
       fmt::format("a scenario may have {} hosts, with those of drivers, setup and check", kHostsMax));
-  require_scenario((host.container || !host.command.empty()) && !host.command.contains('\0'),
-                   fmt::format("the command of {} is empty or not text", host.name));
+  require_input((host.container || !host.command.empty()) && !host.command.contains('\0'),
+                fmt::format("the command of {} is empty or not text", host.name));
   cluster.hosts.push_back(std::move(host));
 }
 
@@ -81,8 +76,8 @@ HostSetup with_image_of(const Block& block, HostSetup host, ImageStore& images) 
 
 std::vector<std::string> read_environment(const google::protobuf::RepeatedPtrField<std::string>& settings) {
   for (const std::string& setting : settings)
-    require_scenario(setting.contains('=') && !setting.starts_with('=') && !setting.contains('\0'),
-                     fmt::format("env: {:?} is not NAME=VALUE", setting));
+    require_input(setting.contains('=') && !setting.starts_with('=') && !setting.contains('\0'),
+                  fmt::format("env: {:?} is not NAME=VALUE", setting));
   return {settings.begin(), settings.end()};
 }
 
@@ -91,8 +86,8 @@ std::vector<std::size_t> read_start_order(const proto::Server& server, const Clu
   std::vector<std::size_t> indexes;
   for (const std::string& name : server.after()) {
     const auto host = std::ranges::find(cluster.hosts, name, &HostSetup::name);
-    require_scenario(host != cluster.hosts.end(),
-                     fmt::format("after: no earlier server block has the host {:?}", name));
+    require_input(host != cluster.hosts.end(),
+                  fmt::format("after: no earlier server block has the host {:?}", name));
     indexes.push_back(static_cast<std::size_t>(host - cluster.hosts.begin()));
   }
   return indexes;
@@ -113,8 +108,8 @@ void add_command(HostSetup::Role role, const std::string& name, const proto::Com
 
 std::optional<std::string> peers_of(const proto::Server& server) {
   if (!server.has_peer()) return std::nullopt;
-  require_scenario(has_host_variables(server.peer()),
-                   "peer: give the address of one host, such as \"$HOST:7000\"");
+  require_input(has_host_variables(server.peer()),
+                "peer: give the address of one host, such as \"$HOST:7000\"");
   std::vector<std::string> peers;
   for (const std::string& name : server.hosts())
     peers.push_back(with_host_variables(
@@ -124,7 +119,7 @@ std::optional<std::string> peers_of(const proto::Server& server) {
 
 /// Nothing for a block without an image.
 std::optional<ContainerRequest> container_of(const proto::Server& server, const ComposeService* service) {
-  require_scenario(
+  require_input(
       server.args().empty() || (!server.has_command() && (server.has_image() || service != nullptr)),
       "args: they follow the entry point of an image, so they need an image and no command");
   if (!server.has_image() && service == nullptr) return std::nullopt;
@@ -132,8 +127,8 @@ std::optional<ContainerRequest> container_of(const proto::Server& server, const 
   if (!server.args().empty()) request.arguments.emplace(server.args().begin(), server.args().end());
   // A mount of the Compose file at the same place comes later, and so replaces this one.
   for (const std::string& directory : server.directories()) {
-    require_scenario(directory.starts_with('/'),
-                     fmt::format("directories: {:?} is not an absolute path", directory));
+    require_input(directory.starts_with('/'),
+                  fmt::format("directories: {:?} is not an absolute path", directory));
     request.mounts.insert(request.mounts.begin(), {MountRequest::Kind::Volume, directory});
   }
   return request;
@@ -142,21 +137,21 @@ std::optional<ContainerRequest> container_of(const proto::Server& server, const 
 /// `service` is null unless the block stands for one.
 void add_servers(const proto::Server& server, const ComposeService* service, Cluster& cluster,
                  ImageStore& images) {
-  require_scenario(!server.hosts().empty(), "server: name its hosts, such as hosts: [\"n1\", \"n2\"]");
+  require_input(!server.hosts().empty(), "server: name its hosts, such as hosts: [\"n1\", \"n2\"]");
   const proto::Server::Ready& ready = server.ready();
-  require_scenario(!ready.has_port() || (ready.port() >= 1 && ready.port() <= UINT16_MAX),
-                   "ready: port must be between 1 and 65535");
+  require_input(!ready.has_port() || (ready.port() >= 1 && ready.port() <= UINT16_MAX),
+                "ready: port must be between 1 and 65535");
   for (const std::string& program : server.may_crash())
-    require_scenario(!program.empty() && !program.contains('/'),
-                     "may_crash: give a program's file name, without a directory");
+    require_input(!program.empty() && !program.contains('/'),
+                  "may_crash: give a program's file name, without a directory");
   const auto files = read_files(server);
   const std::vector<std::size_t> after = read_start_order(server, cluster);
-  require_scenario(!server.has_restart_ms() || server.restart_ms() > 0, "restart_ms must be at least 1");
-  require_scenario(!server.prepare().contains('\0'), "prepare: the command is not text");
+  require_input(!server.has_restart_ms() || server.restart_ms() > 0, "restart_ms must be at least 1");
+  require_input(!server.prepare().contains('\0'), "prepare: the command is not text");
   const LeaderSign leader{server.leader().log(), server.leader().command()};
-  require_scenario(!server.has_leader() ||
-                       (leader.is_set() && !leader.log.contains('\n') && !leader.command.contains('\0')),
-                   "leader: give a part of one line as `log`, or a `command`");
+  require_input(!server.has_leader() ||
+                    (leader.is_set() && !leader.log.contains('\n') && !leader.command.contains('\0')),
+                "leader: give a part of one line as `log`, or a `command`");
   HostSetup first{HostSetup::Role::Server,
                   {},
                   0,
@@ -177,7 +172,7 @@ void add_servers(const proto::Server& server, const ComposeService* service, Clu
     host.peers = peers_of(server);
     for (const std::string& directory : server.directories()) {
       const std::string complaint = host.container ? "" : add_directory(directory, host);
-      require_scenario(complaint.empty(), "directories: " + complaint);
+      require_input(complaint.empty(), "directories: " + complaint);
     }
     host.may_crash.assign(server.may_crash().begin(), server.may_crash().end());
     host.may_fail.assign(server.may_fail().begin(), server.may_fail().end());
@@ -193,30 +188,30 @@ void add_servers(const proto::Server& server, const ComposeService* service, Clu
 void check_model(const std::string& model) {
   const checker::CheckOptions options = checker_options(model, std::nullopt);
   const std::vector<std::string_view> names = checker::model_names();
-  require_scenario(std::ranges::count(names, options.model) > 0,
-                   fmt::format("driver: there is no model '{}'; the models are: {}", options.model,
-                               fmt::join(names, ", ")));
+  require_input(std::ranges::count(names, options.model) > 0,
+                fmt::format("driver: there is no model '{}'; the models are: {}", options.model,
+                            fmt::join(names, ", ")));
   std::size_t understood = options.model.size();
   for (const std::string_view flag : {"--level", "--cas-fail", "--init"})
     if (const auto value = model_flag(model, flag)) understood += flag.size() + value->size() + 2;
-  require_scenario(
+  require_input(
       understood == model.size() && model_flag(model, "--level").has_value() == options.level.has_value() &&
           model_flag(model, "--cas-fail").value_or("differs") == "differs",
       "driver: only `--level LEVEL`, `--cas-fail differs` and `--init VALUE` may follow the model's name");
-  require_scenario(model_flag(model, "--init").has_value() == options.init.has_value(),
-                   "driver: the value after --init must be EDN, such as 0, nil or {:x 0}");
+  require_input(model_flag(model, "--init").has_value() == options.init.has_value(),
+                "driver: the value after --init must be EDN, such as 0, nil or {:x 0}");
 }
 
 void add_workload(const proto::Driver& driver, const proto::Server& first_block, Cluster& cluster) {
-  require_scenario(!driver.has_image(), "driver: an image needs a command, and does not apply to a workload");
+  require_input(!driver.has_image(), "driver: an image needs a command, and does not apply to a workload");
   auto block = read_workload_block(driver, {first_block.hosts().begin(), first_block.hosts().end()});
-  require_scenario(block.has_value(), block ? "" : "driver: " + block.error());
-  require_scenario(!cluster.workload && cluster.model.empty(), kOneHistory);
+  require_input(block.has_value(), block ? "" : "driver: " + block.error());
+  require_input(!cluster.workload && cluster.model.empty(), kOneHistory);
   if (!block->model.empty()) check_model(block->model);
   const auto servers = std::span(cluster.hosts).first(cluster.server_count);
   for (const std::string& name : block->workload.servers)
-    require_scenario(std::ranges::count(servers, name, &HostSetup::name) > 0,
-                     fmt::format("driver: no server has the host {:?}", name));
+    require_input(std::ranges::count(servers, name, &HostSetup::name) > 0,
+                  fmt::format("driver: no server has the host {:?}", name));
   // A file of the block replaces a shipped one of its name.
   std::vector<CopiedFile> all = *read_files(driver);
   for (CopiedFile& file : block->files)
@@ -243,18 +238,17 @@ void add_workload(const proto::Driver& driver, const proto::Server& first_block,
 }
 
 void add_drivers(const proto::Driver& driver, Cluster& cluster, ImageStore& images) {
-  require_scenario(driver.has_command(), "driver: give it a workload and a client, or a command");
+  require_input(driver.has_command(), "driver: give it a workload and a client, or a command");
   if (driver.has_model()) {
-    require_scenario(!cluster.workload, kOneHistory);
+    require_input(!cluster.workload, kOneHistory);
     check_model(driver.model());
-    require_scenario(cluster.model.empty() || cluster.model == driver.model(),
-                     "driver: all drivers share one history, and so one model");
+    require_input(cluster.model.empty() || cluster.model == driver.model(),
+                  "driver: all drivers share one history, and so one model");
     cluster.model = driver.model();
   }
   const bool is_endless =
       driver.has_endless() ? driver.endless() : driver.has_model() && !driver.has_timeout_ms();
-  require_scenario(!is_endless || !driver.has_timeout_ms(),
-                   "driver: timeout_ms does not apply beside endless");
+  require_input(!is_endless || !driver.has_timeout_ms(), "driver: timeout_ms does not apply beside endless");
   const auto files = read_files(driver);
   for (std::uint32_t index = 1; index <= driver.count(); ++index) {
     add_host(cluster, with_image_of(driver,
@@ -270,15 +264,15 @@ void add_drivers(const proto::Driver& driver, Cluster& cluster, ImageStore& imag
 
 /// Without servers, `setup` prepares its disk.
 void add_tool(const proto::PlainScenario& scenario, Cluster& cluster, ImageStore& images) {
-  require_scenario(scenario.has_check(),
-                   "action: without a host it needs a check block, which judges what it leaves");
+  require_input(scenario.has_check(),
+                "action: without a host it needs a check block, which judges what it leaves");
   std::vector<const proto::Command*> commands{&scenario.check()};
   if (scenario.server().empty()) commands.push_back(&scenario.setup());
   FileCopies copies;
   for (const proto::Action& action : scenario.action()) copies.add_block(action);
   for (const proto::Command* command : commands) copies.add_block(*command);
-  require_scenario(!scenario.server().empty() || !scenario.setup().has_image(),
-                   "setup: without servers it runs in the image of `check`, so name it there");
+  require_input(!scenario.server().empty() || !scenario.setup().has_image(),
+                "setup: without servers it runs in the image of `check`, so name it there");
   add_host(cluster, with_image_of(scenario.check(),
                                   {HostSetup::Role::Server, kToolHost, 1, scenario.check().command(),
                                    std::make_shared<const std::vector<CopiedFile>>(copies.take())},
@@ -297,17 +291,14 @@ void add_tool(const proto::PlainScenario& scenario, Cluster& cluster, ImageStore
     host.prepare_time =
         time_limit_of(scenario.setup()).value_or(milliseconds(static_cast<std::int64_t>(recovery_ms)));
   }
-  require_scenario(!host.prepare.contains('\0'), "setup: the command is not text");
+  require_input(!host.prepare.contains('\0'), "setup: the command is not text");
   ++cluster.server_count;
 }
 
 void add_property_host(const proto::PlainScenario& scenario, Cluster& cluster) {
-  auto properties = read_properties(scenario);
-  require_scenario(properties.has_value(), properties ? "" : properties.error());
-  cluster.properties = std::move(*properties);
+  cluster.properties = require_valid(read_properties(scenario));
   if (cluster.properties.empty()) return;
-  auto runner = property_runner_for(cluster.properties);
-  require_scenario(runner.has_value(), runner ? "" : runner.error());
+  PropertyRunner runner = require_valid(property_runner_for(cluster.properties));
   FileCopies copies;
   for (const proto::Property& property : scenario.property()) {
     const proto::PropertyTest* const test = test_of(property);
@@ -316,10 +307,10 @@ void add_property_host(const proto::PlainScenario& scenario, Cluster& cluster) {
     read_environment(test->env());
   }
   std::vector<CopiedFile> files = copies.take();
-  require_scenario(std::ranges::count(files, runner->file.name, &CopiedFile::name) == 0,
-                   fmt::format("files: the name {} is reserved", runner->file.name));
-  files.push_back(std::move(runner->file));
-  add_host(cluster, {HostSetup::Role::Properties, kPropertyHost, 1, runner->command,
+  require_input(std::ranges::count(files, runner.file.name, &CopiedFile::name) == 0,
+                fmt::format("files: the name {} is reserved", runner.file.name));
+  files.push_back(std::move(runner.file));
+  add_host(cluster, {HostSetup::Role::Properties, kPropertyHost, 1, runner.command,
                      std::make_shared<const std::vector<CopiedFile>>(std::move(files))});
 }
 
@@ -330,10 +321,9 @@ std::vector<std::uint32_t> server_indexes(std::string_view field,
   std::vector<std::uint32_t> indexes;
   for (const std::string& name : names) {
     const std::uint32_t index = cluster.index_of(name);
-    require_scenario(index < cluster.server_count && !cluster.hosts[index].is_tool,
-                     fmt::format("{}: no server has the host {:?}", field, name));
-    require_scenario(std::ranges::count(indexes, index) == 0,
-                     fmt::format("{}: it names {} twice", field, name));
+    require_input(index < cluster.server_count && !cluster.hosts[index].is_tool,
+                  fmt::format("{}: no server has the host {:?}", field, name));
+    require_input(std::ranges::count(indexes, index) == 0, fmt::format("{}: it names {} twice", field, name));
     indexes.push_back(index);
   }
   return indexes;
@@ -341,24 +331,24 @@ std::vector<std::uint32_t> server_indexes(std::string_view field,
 
 void check_action(const proto::Action& action, const proto::Span& span) {
   const bool has_host = !action.host().empty();
-  require_scenario(has_host || (!action.command().empty() && !action.has_restart_with()),
-                   "action: without a host it needs a command, and has no server for restart_with");
-  require_scenario(has_host || (!action.live() && !action.at_random() && !action.has_every_ms() &&
-                                !action.has_runs_percent()),
-                   "action: live, at_random, every_ms and runs_percent need a host");
-  require_scenario(!has_host || (action.files().empty() && action.templates().empty()),
-                   "action: with a host it has the files of that server; name them in the server block");
-  require_scenario(!action.live() || (!action.command().empty() && !action.has_restart_with()),
-                   "action: a live one needs a command, and stops no server for restart_with");
-  require_scenario(std::ranges::count(
-                       std::array{action.has_at_ms(), action.at_random(), action.has_every_ms()}, true) <= 1,
-                   "action: give only one of at_ms, at_random and every_ms");
-  require_scenario(!action.has_every_ms() || (action.adds().empty() && action.removes().empty()),
-                   "action: a server is added or removed only once, so every_ms does not apply");
+  require_input(has_host || (!action.command().empty() && !action.has_restart_with()),
+                "action: without a host it needs a command, and has no server for restart_with");
+  require_input(has_host || (!action.live() && !action.at_random() && !action.has_every_ms() &&
+                             !action.has_runs_percent()),
+                "action: live, at_random, every_ms and runs_percent need a host");
+  require_input(!has_host || (action.files().empty() && action.templates().empty()),
+                "action: with a host it has the files of that server; name them in the server block");
+  require_input(!action.live() || (!action.command().empty() && !action.has_restart_with()),
+                "action: a live one needs a command, and stops no server for restart_with");
+  require_input(std::ranges::count(std::array{action.has_at_ms(), action.at_random(), action.has_every_ms()},
+                                   true) <= 1,
+                "action: give only one of at_ms, at_random and every_ms");
+  require_input(!action.has_every_ms() || (action.adds().empty() && action.removes().empty()),
+                "action: a server is added or removed only once, so every_ms does not apply");
   const std::uint32_t length_ms =
       span.faults_ms().empty() ? 15'000 : *std::min_element(span.faults_ms().begin(), span.faults_ms().end());
-  require_scenario(action.at_ms() < length_ms,
-                   fmt::format("action: at_ms must be below faults_ms, which is {}", length_ms));
+  require_input(action.at_ms() < length_ms,
+                fmt::format("action: at_ms must be below faults_ms, which is {}", length_ms));
 }
 
 void add_action(const proto::Action& fields, Cluster& cluster) {
@@ -376,11 +366,11 @@ void add_action(const proto::Action& fields, Cluster& cluster) {
     action.every_ms = Range{fields.every_ms().min(), fields.every_ms().max()};
   else if (!fields.at_random())
     action.at = milliseconds(fields.at_ms());
-  require_scenario(!fields.has_restart_with() ||
-                       std::ranges::find_first_of(action.hosts, action.removes) == action.hosts.end(),
-                   "action: a server that it removes is not started again, so restart_with does not apply");
+  require_input(!fields.has_restart_with() ||
+                    std::ranges::find_first_of(action.hosts, action.removes) == action.hosts.end(),
+                "action: a server that it removes is not started again, so restart_with does not apply");
   for (const HostSetup& host : cluster.hosts)
-    require_scenario(
+    require_input(
         std::ranges::find_first_of(host.after, action.adds) == host.after.end(),
         fmt::format("adds: {} starts after a server that only an action adds, so it never would", host.name));
   cluster.actions.push_back(std::move(action));
@@ -388,9 +378,9 @@ void add_action(const proto::Action& fields, Cluster& cluster) {
 
 RunMix read_mix(const proto::PlainScenario& scenario, const Cluster& cluster) {
   const proto::Mix& fields = scenario.mix();
-  require_scenario(!scenario.has_mix() || !scenario.server().empty(), "mix: it needs a server block");
-  require_scenario(fields.calm_percent() + fields.outage_percent() <= 100,
-                   "mix: calm_percent and outage_percent add up to more than 100");
+  require_input(!scenario.has_mix() || !scenario.server().empty(), "mix: it needs a server block");
+  require_input(fields.calm_percent() + fields.outage_percent() <= 100,
+                "mix: calm_percent and outage_percent add up to more than 100");
   RunMix mix{.calm_percent = fields.calm_percent(),
              .outage_percent = fields.outage_percent(),
              .synced_percent = fields.synced_percent(),
@@ -399,7 +389,7 @@ RunMix read_mix(const proto::PlainScenario& scenario, const Cluster& cluster) {
              .spared = server_indexes("spare", fields.spare(), cluster),
              .rule_percent = fields.rule_percent()};
   for (const proto::Knob& knob : scenario.knob()) mix.has_fixed_stalls |= knob.name() == kStallKnob.name;
-  require_scenario(mix.spared.size() < cluster.server_count, "spare: it leaves no server for the faults");
+  require_input(mix.spared.size() < cluster.server_count, "spare: it leaves no server for the faults");
   for (const proto::Range& range : fields.outage_ms()) mix.outage_ms.push_back({range.min(), range.max()});
   if (mix.outage_ms.empty()) mix.outage_ms.assign(kUsualOutages.begin(), kUsualOutages.end());
   return mix;
@@ -422,28 +412,27 @@ void check_fields_for_servers(const proto::PlainScenario& scenario) {
   const bool has_node_fields = scenario.has_workload() || !scenario.command().empty() ||
                                scenario.has_topology() || scenario.has_consistency_models() ||
                                !scenario.nodes().empty() || !scenario.clients().empty();
-  require_scenario(
+  require_input(
       !has_node_fields,
       "workload, command, topology, consistency_models, nodes and clients do not apply to real servers");
-  require_scenario(
-      !scenario.span().has_minority_away_percent() || scenario.span().minority_away_percent() == 0,
-      "minority_away_percent does not apply to real servers, which must all become ready again");
+  require_input(!scenario.span().has_minority_away_percent() || scenario.span().minority_away_percent() == 0,
+                "minority_away_percent does not apply to real servers, which must all become ready again");
   const proto::Network& network = scenario.network();
-  require_scenario(
+  require_input(
       scenario.disk().lazy_ms().empty() && network.wire_round_trip_permille().empty() &&
           !network.has_client_delay_us() && network.client_loss_permille().empty() &&
           network.client_straggle_permille().empty() && network.client_duplicate_permille().empty(),
       "lazy_ms, wire_round_trip_permille and the client_ fields of network do not apply to real servers");
   for (const proto::Fault& fault : scenario.fault())
-    require_scenario(fault.kind() != proto::Fault::CLIENTS_CUT,
-                     "fault: CLIENTS_CUT does not apply to real servers; PARTITION also cuts off drivers");
+    require_input(fault.kind() != proto::Fault::CLIENTS_CUT,
+                  "fault: CLIENTS_CUT does not apply to real servers; PARTITION also cuts off drivers");
   const auto replaces_data = [](const proto::Fault& fault) {
     return fault.kind() == proto::Fault::LOST_FOLDER || fault.kind() == proto::Fault::OLD_FOLDER;
   };
-  require_scenario(std::none_of(scenario.fault().begin(), scenario.fault().end(), replaces_data) &&
-                       !scenario.disk().has_healed_percent(),
-                   "LOST_FOLDER, OLD_FOLDER and healed_percent do not apply to real servers; use an action "
-                   "to delete or restore files");
+  require_input(std::none_of(scenario.fault().begin(), scenario.fault().end(), replaces_data) &&
+                    !scenario.disk().has_healed_percent(),
+                "LOST_FOLDER, OLD_FOLDER and healed_percent do not apply to real servers; use an action "
+                "to delete or restore files");
 }
 
 Cluster build_cluster(proto::PlainScenario scenario, const std::filesystem::path& scratch) {
@@ -466,7 +455,7 @@ Cluster build_cluster(proto::PlainScenario scenario, const std::filesystem::path
   cluster.test_templates = find_test_templates(cluster);
   cluster.drives_itself =
       !services.empty() && scenario.driver().empty() && !has_tool && cluster.test_templates.empty();
-  require_scenario(
+  require_input(
       scenario.driver().empty() ? has_tool || cluster.drives_itself || !cluster.test_templates.empty()
                                 : !scenario.server().empty(),
       "a scenario with real servers needs a server block and a driver block; one of a single command "
@@ -540,14 +529,11 @@ void move_files(proto::PlainScenario& scenario, const DirectoryMove& move) {
   });
 }
 
-std::expected<Cluster, std::string> cluster_of(const proto::PlainScenario& scenario,
-                                               const std::filesystem::path& scratch) {
+Cluster cluster_of(const proto::PlainScenario& scenario, const std::filesystem::path& scratch) {
   try {
     return build_cluster(scenario, scratch);
-  } catch (const CannotSimulate& error) {
-    return std::unexpected(error.what());
   } catch (const std::filesystem::filesystem_error& error) {
-    return std::unexpected(fmt::format("files: {}: {}", error.path1().string(), error.code().message()));
+    throw CannotSimulate(fmt::format("files: {}: {}", error.path1().string(), error.code().message()));
   }
 }
 

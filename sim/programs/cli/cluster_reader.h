@@ -1,7 +1,6 @@
 #pragma once
 // Checks the blocks of a scenario with real servers, and reads the files that they name.
 
-#include <expected>
 #include <filesystem>
 #include <string>
 
@@ -19,8 +18,7 @@ struct DirectoryMove {
 void move_files(proto::PlainScenario& scenario, const DirectoryMove& move);
 
 /// Leaves out Cluster::keep and what read_shared_fields() reads. For a scenario with images, the process
-/// enters a user namespace, so no other thread may run.
-std::expected<Cluster, std::string> cluster_of(const proto::PlainScenario& scenario,
-                                               const std::filesystem::path& scratch);
+/// enters a user namespace, so no other thread may run. Throws CannotSimulate if the scenario is wrong.
+Cluster cluster_of(const proto::PlainScenario& scenario, const std::filesystem::path& scratch);
 
 }  // namespace pawl::sim::external

@@ -260,15 +260,16 @@ void apply_hold_flags(const Flags& flags, proto::PlainScenario& scenario) {
     scenario.mutable_holds()->set_runs_percent(static_cast<std::uint32_t>(*flags.holds_percent));
 }
 
-/// For real servers, these flags change the driver block that has a workload. Returns what is wrong.
-std::string set_workload_block(const Flags& flags, proto::PlainScenario& scenario) {
+/// For real servers, these flags change the driver block that has a workload.
+void set_workload_block(const Flags& flags, proto::PlainScenario& scenario) {
   if (flags.workload.empty() && flags.consistency_models.empty() && flags.concurrency.empty() && !flags.rate)
-    return {};
+    return;
   const auto driver =
       std::ranges::find_if(*scenario.mutable_driver(), std::mem_fn(&proto::Driver::has_client));
   if (driver == scenario.mutable_driver()->end() || scenario.server().empty())
-    return "--workload, --level, --concurrency and --rate need a server block, and a driver with a client";
-  if (flags.rate == 0.0) return "--rate must be above 0 for real servers";
+    throw CannotSimulate(
+        "--workload, --level, --concurrency and --rate need a server block, and a driver with a client");
+  require_input(flags.rate != 0.0, "--rate must be above 0 for real servers");
   if (!flags.workload.empty()) driver->set_workload(flags.workload);
   if (!flags.consistency_models.empty())
     driver->set_level(strongest_level(split_list(flags.consistency_models))->name);
@@ -280,7 +281,6 @@ std::string set_workload_block(const Flags& flags, proto::PlainScenario& scenari
                              : static_cast<double>(kUsualClientCount) + driver->replicas_size();
   if (flags.rate)
     driver->set_interval_ms(static_cast<std::uint32_t>(std::clamp(1e3 * clients / *flags.rate, 1.0, 60e3)));
-  return {};
 }
 
 /// The schema's `timeout_ms` does not suit real programs.
@@ -473,10 +473,10 @@ proto::PlainScenario default_scenario(const Flags& flags) {
   return scenario;
 }
 
-std::string apply_server_flags(Flags flags, proto::PlainScenario& scenario) {
+void apply_server_flags(Flags flags, proto::PlainScenario& scenario) {
   if (!flags.command.empty() || !flags.bin.empty() || flags.node_count || !flags.topology.empty())
-    return "a command, --bin, --node-count and --topology do not apply to real servers";
-  if (std::string complaint = set_workload_block(flags, scenario); !complaint.empty()) return complaint;
+    throw CannotSimulate("a command, --bin, --node-count and --topology do not apply to real servers");
+  set_workload_block(flags, scenario);
   google::protobuf::RepeatedPtrField<proto::Fault> own;
   apply_shared_flags(flags, 6'000, scenario);
   if (scenario.all_faults() && flags.nemesis.empty()) {
@@ -489,7 +489,6 @@ std::string apply_server_flags(Flags flags, proto::PlainScenario& scenario) {
   set_latency(flags, scenario);
   if (!flags.recorded_images.empty()) scenario.set_recorded_images(flags.recorded_images);
   if (flags.allows_silent_nodes) scenario.add_may_stay_passive(std::string(kEveryMember));
-  return {};
 }
 
 void apply_node_flags(const Flags& flags, proto::PlainScenario& scenario) {

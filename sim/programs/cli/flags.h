@@ -54,7 +54,7 @@ std::string shell_words_of(const Flags& flags);
 proto::PlainScenario default_scenario(const Flags& flags);
 // The flags must have passed the checks of their options.
 void apply_node_flags(const Flags& flags, proto::PlainScenario& scenario);
-/// Returns what is wrong, or an empty string.
-std::string apply_server_flags(Flags flags, proto::PlainScenario& scenario);
+/// Throws CannotSimulate if a flag does not fit the scenario.
+void apply_server_flags(Flags flags, proto::PlainScenario& scenario);
 
 }  // namespace pawl::sim::external

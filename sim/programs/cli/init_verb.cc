@@ -173,20 +173,15 @@ ServerTrial run_trial(const ServerGuess& server, const InitRequest& request,
   proto::PlainScenario scenario = parse_own_text(
       fmt::format(R"(title: "trial" {} driver {{ command: "true" }})", server_block(server, request, 0)));
   resolve_files(scenario, ".");
-  auto cluster = cluster_of(scenario, scratch);
-  if (!cluster) throw InitFailure{kDamaged, cluster.error()};
-  auto disks = prepare_disks(*cluster);
-  if (!disks) throw InitFailure{kDamaged, disks.error()};
-  cluster->first_disks = std::move(*disks);
-  auto trial = try_first_server(*cluster);
+  Cluster cluster = cluster_of(scenario, scratch);
+  cluster.first_disks = prepare_disks(cluster);
+  auto trial = try_first_server(cluster);
   if (!trial)
-    throw InitFailure{
-        kDamaged,
-        fmt::format(
-            "the server {}; of this directory a host has only the scenario's `files`, which "
-            "would be: {}",
-            trial.error(),
-            server.files.empty() ? "none" : single_line(fmt::format("{}", fmt::join(server.files, ", "))))};
+    throw CannotSimulate(fmt::format(
+        "the server {}; of this directory a host has only the scenario's `files`, which "
+        "would be: {}",
+        trial.error(),
+        server.files.empty() ? "none" : single_line(fmt::format("{}", fmt::join(server.files, ", ")))));
   return std::move(*trial);
 }
 

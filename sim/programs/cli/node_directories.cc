@@ -13,6 +13,7 @@
 #include "sim/base/user_files.h"
 #include "sim/cli/complain.h"
 #include "sim/programs/cli/command.h"
+#include "sim/programs/cli/shared_fields.h"
 #include "sim/programs/host/preparation.h"
 #include "sim/programs/maelstrom/setup_messages.h"
 
@@ -125,9 +126,9 @@ std::vector<PlaceArgument> movable(const Cluster& cluster, std::vector<PlaceArgu
 
 }  // namespace
 
-std::string place_node_directories(const std::vector<std::string>& command, Cluster& cluster) {
+void place_node_directories(const std::vector<std::string>& command, Cluster& cluster) {
   for (const std::string& argument : cluster.nodes.value().program.arguments)
-    if (std::string complaint = claim_input(argument); !complaint.empty()) return complaint;
+    require_no_complaint(claim_input(argument));
   std::vector<PlaceArgument> places;
   for (std::size_t index = 1; index < command.size(); ++index)
     if (auto place = place_argument(command, index)) places.push_back(std::move(*place));
@@ -137,7 +138,6 @@ std::string place_node_directories(const std::vector<std::string>& command, Clus
         fmt::format("note: each node has its own {} on its simulated disk, {}", place.path,
                     place.has_content ? "without the content of the real one" : "not the real one")));
   cluster = with_moved(std::move(cluster), places);
-  return {};
 }
 
 }  // namespace pawl::sim::external

@@ -10,7 +10,7 @@
 namespace pawl::sim::external {
 
 /// `command` is what the user typed for the cluster's node. Prints a note for each argument that moves.
-/// Returns a complaint, or nothing.
-std::string place_node_directories(const std::vector<std::string>& command, Cluster& cluster);
+/// Throws CannotSimulate if an output would overwrite an argument.
+void place_node_directories(const std::vector<std::string>& command, Cluster& cluster);
 
 }  // namespace pawl::sim::external

@@ -48,43 +48,32 @@ std::expected<proto::PlainScenario, std::string> read_scenario_message(const std
   return message;
 }
 
-std::string settings_complaint(const proto::PlainScenario& scenario, const WorkloadKind* workload) {
-  if (scenario.command().empty()) return "no program to run as the nodes; add `-- COMMAND`";
-  if (scenario.has_topology() && !workload->has_topology())
-    return "a topology applies only to the broadcast workload";
-  if (scenario.has_topology() && !topology_complaint(scenario.topology()).empty())
-    return topology_complaint(scenario.topology());
-  if (scenario.has_consistency_models() && !workload->has_transactions())
-    return "consistency models apply only to the transaction workloads";
-  if (!scenario.disk().lazy_ms().empty() || !scenario.network().wire_round_trip_permille().empty())
-    return "lazy_ms and wire_round_trip_permille do not apply to external nodes";
-  return {};
-}
-
-std::expected<Cluster, std::string> node_cluster_of(const proto::PlainScenario& scenario) {
-  if (!scenario.has_workload())
-    return std::unexpected("external nodes need --workload, one of: " +
-                           workload_names(WorkloadKind::Programs::Nodes));
-  const auto kind = find_workload_kind(scenario.workload(), WorkloadKind::Programs::Nodes);
-  if (!kind) return std::unexpected(kind.error());
-  const WorkloadKind* const workload = *kind;
-  if (std::string complaint = settings_complaint(scenario, workload); !complaint.empty())
-    return std::unexpected(complaint);
-  auto program = resolve_command({scenario.command().begin(), scenario.command().end()});
-  if (!program) return std::unexpected(program.error());
+Cluster node_cluster_of(const proto::PlainScenario& scenario) {
+  require_input(scenario.has_workload(),
+                "external nodes need --workload, one of: " + workload_names(WorkloadKind::Programs::Nodes));
+  const WorkloadKind* const workload =
+      require_valid(find_workload_kind(scenario.workload(), WorkloadKind::Programs::Nodes));
+  require_input(!scenario.command().empty(), "no program to run as the nodes; add `-- COMMAND`");
+  require_input(!scenario.has_topology() || workload->has_topology(),
+                "a topology applies only to the broadcast workload");
+  if (scenario.has_topology()) require_no_complaint(topology_complaint(scenario.topology()));
+  require_input(!scenario.has_consistency_models() || workload->has_transactions(),
+                "consistency models apply only to the transaction workloads");
+  require_input(scenario.disk().lazy_ms().empty() && scenario.network().wire_round_trip_permille().empty(),
+                "lazy_ms and wire_round_trip_permille do not apply to external nodes");
   Cluster cluster;
-  cluster.nodes = NodeSetup{std::move(*program)};
+  cluster.nodes =
+      NodeSetup{require_valid(resolve_command({scenario.command().begin(), scenario.command().end()}))};
   if (workload->has_topology())
     cluster.nodes->topology =
         scenario.has_topology() ? scenario.topology() : std::string(kTopologies.front());
   cluster.workload = DriverWorkload{workload};
   cluster.model = workload->checker_model;
   if (!scenario.has_consistency_models()) return cluster;
-  const auto level = strongest_level(split_list(scenario.consistency_models()));
-  if (!level) return std::unexpected(level.error());
-  if (!level->unchecked_model.empty())
-    warn(fmt::format("the checker has no {}, so it checks only {}", level->unchecked_model, level->name));
-  cluster.model += " --level " + level->name;
+  const LevelToCheck level = require_valid(strongest_level(split_list(scenario.consistency_models())));
+  if (!level.unchecked_model.empty())
+    warn(fmt::format("the checker has no {}, so it checks only {}", level.unchecked_model, level.name));
+  cluster.model += " --level " + level.name;
   return cluster;
 }
 
@@ -99,6 +88,60 @@ std::string complete_text(proto::PlainScenario scenario) {
   google::protobuf::TextFormat::Printer().PrintFieldValueToString(
       choices, choices.GetDescriptor()->FindFieldByName("choices"), -1, &choices_text);
   return choices.has_choices() ? fmt::format("{}choices: {}\n", text, choices_text) : text;
+}
+
+/// Throws CannotSimulate if the scenario or the flags are wrong.
+ScenarioFile scenario_file_of(proto::PlainScenario message, const std::string& path, const Flags& flags,
+                              const std::filesystem::path& scratch) {
+  const bool has_servers = has_server_blocks(message);
+  has_servers ? apply_server_flags(flags, message) : apply_node_flags(flags, message);
+  const std::filesystem::path directory = std::filesystem::absolute(path.empty() ? "." : path).parent_path();
+  proto::PlainScenario saved = message;
+  resolve_files(message, directory);
+  Cluster cluster = has_servers ? cluster_of(message, scratch) : node_cluster_of(message);
+  if (!cluster.images.empty()) saved.set_recorded_images(cluster.images);
+  const auto text_for_file = [saved, directory](const ChoiceList& choices, const std::string& file) {
+    proto::PlainScenario moved = saved;
+    move_files(moved, {.from = directory, .to = std::filesystem::absolute(file).parent_path()});
+    return text_with(complete_text(moved), choices);
+  };
+  // As in Maelstrom, it is usual to ask for nodes without faults. That needs no warning.
+  if (!has_servers) cluster.has_faults = !flags.nemesis.empty();
+  cluster.scratch = scratch;
+  cluster.keep = flags.keep;
+  cluster.counts_functions = flags.wants_coverage;
+  read_shared_fields(message, cluster);
+  // Faults at given sites make one of the runs of each_site, as in a saved failure.
+  const EachSiteRequest each_site{message.each_site() && message.at_site().empty(), message.site_faults(),
+                                  message.site_visits(), message.site_depth(), message.site_filter()};
+  require_no_complaint(complaint_about(each_site));
+  if (!message.each_site() && (message.has_site_faults() || message.has_site_visits() ||
+                               message.has_site_depth() || message.has_site_filter()))
+    throw CannotSimulate("site_faults, site_visits, site_depth and site_filter require `each_site: true`");
+  const auto scenario = PlainScenario::parse({}, complete_text(message), words_for(message));
+  // Only flags can have spoilt it, so the position in the generated text would not help.
+  if (!scenario) throw CannotSimulate(scenario.error().substr(scenario.error().find(' ') + 1));
+  if (cluster.nodes) place_node_directories({message.command().begin(), message.command().end()}, cluster);
+  cluster.first_disks = prepare_disks(cluster);
+  if (cluster.mix.synced_percent + cluster.mix.calm_percent > 0)
+    cluster.started_disks = start_services_once(cluster);
+  Flags for_replay = flags;
+  for_replay.wants_coverage = false;
+  if (cluster.images != message.recorded_images()) for_replay.recorded_images = cluster.images;
+  std::string arguments = shell_words_of(for_replay);
+  if (!path.empty() && !arguments.empty()) arguments.insert(0, shell_word(path) + ' ');
+  const auto shared = std::make_shared<const Cluster>(std::move(cluster));
+  ScenarioFile file =
+      scenario_file(path.empty() ? flags.workload : path, cluster_runs(*scenario, shared), *scenario);
+  file.origin.inputs = inputs_of_scenario(path, [shared] { return inputs_of_programs(*shared); });
+  file.arguments = std::move(arguments);
+  file.has_marks = false;
+  file.text_for_file = text_for_file;
+  file.has_core_files = file.has_sites = true;
+  file.each_site = each_site;
+  file.default_run_count =
+      message.at_site().empty() && !message.has_choices() ? default_run_count(*shared) : 0;
+  return file;
 }
 
 }  // namespace
@@ -120,69 +163,11 @@ std::expected<ScenarioFile, std::string> read_external_scenario(const std::strin
                                                                 const std::filesystem::path& scratch) {
   auto message = path.empty() ? default_scenario(flags) : read_scenario_message(path);
   if (!message) return std::unexpected(message.error());
-  const auto refuse = [&](const std::string& why) {
-    return std::unexpected((path.empty() ? "" : path + ": ") + single_line(why));
-  };
-  const bool has_servers = has_server_blocks(*message);
-  if (!has_servers)
-    apply_node_flags(flags, *message);
-  else if (const std::string complaint = apply_server_flags(flags, *message); !complaint.empty())
-    return refuse(complaint);
-  const std::filesystem::path directory = std::filesystem::absolute(path.empty() ? "." : path).parent_path();
-  proto::PlainScenario saved = *message;
-  resolve_files(*message, directory);
-  auto cluster = has_servers ? cluster_of(*message, scratch) : node_cluster_of(*message);
-  if (!cluster) return refuse(cluster.error());
-  if (!cluster->images.empty()) saved.set_recorded_images(cluster->images);
-  const auto text_for_file = [saved, directory](const ChoiceList& choices, const std::string& file) {
-    proto::PlainScenario moved = saved;
-    move_files(moved, {.from = directory, .to = std::filesystem::absolute(file).parent_path()});
-    return text_with(complete_text(moved), choices);
-  };
-  // As in Maelstrom, it is usual to ask for nodes without faults. That needs no warning.
-  if (!has_servers) cluster->has_faults = !flags.nemesis.empty();
-  cluster->scratch = scratch;
-  cluster->keep = flags.keep;
-  cluster->counts_functions = flags.wants_coverage;
-  if (const std::string complaint = read_shared_fields(*message, *cluster); !complaint.empty())
-    return refuse(complaint);
-  // Faults at given sites make one of the runs of each_site, as in a saved failure.
-  const EachSiteRequest each_site{message->each_site() && message->at_site().empty(), message->site_faults(),
-                                  message->site_visits(), message->site_depth(), message->site_filter()};
-  if (const std::string complaint = complaint_about(each_site); !complaint.empty()) return refuse(complaint);
-  if (!message->each_site() && (message->has_site_faults() || message->has_site_visits() ||
-                                message->has_site_depth() || message->has_site_filter()))
-    return refuse("site_faults, site_visits, site_depth and site_filter require `each_site: true`");
-  const auto scenario = PlainScenario::parse({}, complete_text(*message), words_for(*message));
-  // Only flags can have spoilt it, so the position in the generated text would not help.
-  if (!scenario) return refuse(scenario.error().substr(scenario.error().find(' ') + 1));
-  if (cluster->nodes) {
-    const std::string complaint =
-        place_node_directories({message->command().begin(), message->command().end()}, *cluster);
-    if (!complaint.empty()) return refuse(complaint);
+  try {
+    return scenario_file_of(std::move(*message), path, flags, scratch);
+  } catch (const CannotSimulate& error) {
+    return std::unexpected((path.empty() ? "" : path + ": ") + single_line(error.what()));
   }
-  auto disks = prepare_disks(*cluster);
-  if (!disks) return refuse(disks.error());
-  cluster->first_disks = std::move(*disks);
-  if (cluster->mix.synced_percent + cluster->mix.calm_percent > 0)
-    cluster->started_disks = start_services_once(*cluster);
-  Flags for_replay = flags;
-  for_replay.wants_coverage = false;
-  if (cluster->images != message->recorded_images()) for_replay.recorded_images = cluster->images;
-  std::string arguments = shell_words_of(for_replay);
-  if (!path.empty() && !arguments.empty()) arguments.insert(0, shell_word(path) + ' ');
-  const auto shared = std::make_shared<const Cluster>(std::move(*cluster));
-  ScenarioFile file =
-      scenario_file(path.empty() ? flags.workload : path, cluster_runs(*scenario, shared), *scenario);
-  file.origin.inputs = inputs_of_scenario(path, [shared] { return inputs_of_programs(*shared); });
-  file.arguments = std::move(arguments);
-  file.has_marks = false;
-  file.text_for_file = text_for_file;
-  file.has_core_files = file.has_sites = true;
-  file.each_site = each_site;
-  file.default_run_count =
-      message->at_site().empty() && !message->has_choices() ? default_run_count(*shared) : 0;
-  return file;
 }
 
 std::string topology_complaint(const std::string& name) {

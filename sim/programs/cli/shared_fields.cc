@@ -95,34 +95,31 @@ std::string file_system_complaint(const std::string& name) {
   return fmt::format("there is no file system '{}'; the file systems are: posix, ext4", name);
 }
 
-std::string read_shared_fields(const proto::PlainScenario& scenario, Cluster& cluster) {
+void read_shared_fields(const proto::PlainScenario& scenario, Cluster& cluster) {
   for (const proto::Knob& knob : scenario.knob())
-    if (std::string complaint = knob_complaint(knob, cluster.workload ? cluster.workload->kind : nullptr);
-        !complaint.empty())
-      return complaint;
+    require_no_complaint(knob_complaint(knob, cluster.workload ? cluster.workload->kind : nullptr));
   MachineSettings& machine = cluster.machine;
   if (scenario.has_cpus()) machine.cpu_count = scenario.cpus();
-  if (machine.cpu_count < 1 || machine.cpu_count > kCpusMax)
-    return fmt::format("cpus must be between 1 and {}", kCpusMax);
+  require_input(machine.cpu_count >= 1 && machine.cpu_count <= kCpusMax,
+                fmt::format("cpus must be between 1 and {}", kCpusMax));
   if (scenario.has_disk_mb()) machine.disk_size = std::uint64_t{scenario.disk_mb()} << 20U;
-  if (machine.disk_size == 0U) return "disk_mb must be at least 1";
+  require_input(machine.disk_size != 0U, "disk_mb must be at least 1");
   if (scenario.has_file_system()) {
-    if (std::string complaint = file_system_complaint(scenario.file_system()); !complaint.empty())
-      return complaint;
+    require_no_complaint(file_system_complaint(scenario.file_system()));
     machine.file_system = scenario.file_system() == "ext4" ? FileSystem::Ext4 : FileSystem::Posix;
   }
   const auto& counts = scenario.nodes();
   const std::uint32_t fewest =
       counts.empty() ? kDefaultNodeCount : *std::min_element(counts.begin(), counts.end());
   const Cluster smallest = cluster.nodes ? with_nodes(cluster, fewest) : cluster;
-  if (std::string complaint = faults_complaint(scenario, smallest); !complaint.empty()) return complaint;
+  require_no_complaint(faults_complaint(scenario, smallest));
   const auto servers = std::span(smallest.hosts).first(smallest.server_count);
   for (const std::string& name : scenario.may_stay_passive())
-    if (name != kEveryMember && std::ranges::count(servers, name, &HostSetup::name) == 0)
-      return fmt::format("may_stay_passive: not every run has a server or node {:?}", name);
+    require_input(name == kEveryMember || std::ranges::count(servers, name, &HostSetup::name) > 0,
+                  fmt::format("may_stay_passive: not every run has a server or node {:?}", name));
   for (const std::string& text : scenario.fail_on_log())
-    if (text.empty() || text.contains('\n')) return "fail_on_log: give a part of one line";
-  if (const auto properties = read_properties(scenario); !properties) return properties.error();
+    require_input(!text.empty() && !text.contains('\n'), "fail_on_log: give a part of one line");
+  require_valid(read_properties(scenario));
   for (const proto::Property& property : scenario.property())
     if (property.known_failure()) cluster.known_failures.push_back(property.name());
   cluster.failing_lines.assign(scenario.fail_on_log().begin(), scenario.fail_on_log().end());
@@ -132,15 +129,14 @@ std::string read_shared_fields(const proto::PlainScenario& scenario, Cluster& cl
                    : holds.only_in().empty() ? 50U
                                              : 100U,
                    {holds.only_in().begin(), holds.only_in().end()}};
-  if (std::ranges::count(cluster.holds.patterns, "") > 0) return "holds: a pattern must not be empty";
+  require_input(std::ranges::count(cluster.holds.patterns, "") == 0, "holds: a pattern must not be empty");
   // Holds that the user has asked for are all the faults that some programs survive.
   cluster.has_faults = cluster.has_faults || !scenario.fault().empty() ||
                        (scenario.has_holds() && cluster.holds.runs_percent > 0);
-  if (scenario.at_site().empty()) return {};
+  if (scenario.at_site().empty()) return;
   auto faults = parse_site_faults(fmt::format("{}", fmt::join(scenario.at_site(), ",")));
-  if (!faults) return "at_site: " + faults.error();
+  if (!faults) throw CannotSimulate("at_site: " + faults.error());
   cluster.site_faults = std::move(*faults);
-  return {};
 }
 
 }  // namespace pawl::sim::external

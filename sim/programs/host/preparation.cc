@@ -264,16 +264,16 @@ auto on_own_thread(const Action& action) -> std::expected<decltype(action()), st
 
 }  // namespace
 
-std::expected<std::vector<DiskImage>, std::string> prepare_disks(const HostSet& cluster) {
+std::vector<DiskImage> prepare_disks(const HostSet& cluster) {
   std::vector<DiskImage> images(cluster.hosts.size());
   for (std::uint32_t i = 0; i < cluster.hosts.size(); ++i) {
     const HostSetup& host = cluster.hosts[i];
     if (host.prepare.empty()) continue;
     auto image = on_own_thread([&] { return cached_disk(cluster, i, host.prepare, run_preparation); });
     if (!image)
-      return std::unexpected(host.is_tool
-                                 ? "setup " + image.error()
-                                 : fmt::format("the prepare command of {} {}", host.name, image.error()));
+      throw CannotSimulate(host.is_tool
+                               ? "setup " + image.error()
+                               : fmt::format("the prepare command of {} {}", host.name, image.error()));
     images[i] = std::move(*image);
   }
   return images;

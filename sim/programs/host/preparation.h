@@ -14,8 +14,8 @@
 
 namespace pawl::sim::external {
 
-/// The first disk of each host, in the order of HostSet::hosts. The error says which command has failed.
-std::expected<std::vector<DiskImage>, std::string> prepare_disks(const HostSet& cluster);
+/// The first disk of each host, in the order of HostSet::hosts. Throws CannotSimulate if a command fails.
+std::vector<DiskImage> prepare_disks(const HostSet& cluster);
 
 /// Starts and stops each Compose service that others wait for and that needs no other. Returns the disks of
 /// those that have served and stopped cleanly, by the index of their host.
