@@ -152,7 +152,6 @@ void leave_out_label(Trials& trials, std::string_view label, Smallest& smallest)
   std::map<std::string, Chunk> by_stream;
   for (const Name& name : names_with_label()) by_stream[name.first].push_back(name);
   std::vector<Chunk> streams;
-  streams.reserve(by_stream.size());
   for (auto& [stream, chunk] : by_stream) streams.push_back(std::move(chunk));
   leave_out_each(trials, streams, smallest, streams.size() - 1);
   const auto in_order = [&] {

@@ -69,7 +69,6 @@ class Disk {
   /// While hung nothing becomes durable; writes that were under way finish after unhang().
   void hang() { ++hung_; }
   void unhang(std::uint64_t life);
-  bool is_hung() const { return hung_ != 0; }
   /// A full disk still takes writes for a while, and then none ends until there is room.
   void set_full(bool is_full, std::uint64_t life);
   /// The next write that ends fails (EIO, EROFS), and none is begun after it as long as the process lives.

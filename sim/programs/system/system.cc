@@ -161,11 +161,11 @@ struct ProgramSystem : PlainSystem<ProgramSystem> {
     return plan.has_started_disks && started != cluster.started_disks.end() ? started->second
                                                                             : cluster.first_disks.at(host);
   }
-  static Standing standing(const Node& node);
-  static Digest fingerprint(const Node& node);
+  static Standing standing(const Node& node) { return node.host().standing(); }
+  static Digest fingerprint(const Node& node) { return node.host().fingerprint(); }
   /// The final reads check what the programs hold.
   static std::optional<Digest> settled(const Node&) { return Digest{}; }
-  static UnsyncedChanges unsynced(const Node& node);
+  static UnsyncedChanges unsynced(const Node& node) { return node.unsynced(); }
   static std::optional<Exit> exit_of(const Node& node);
 
   // Faults
@@ -246,12 +246,6 @@ ProgramSystem::Node ProgramSystem::boot(const Boot<ProgramSystem>& boot, Choices
   // Hosts hands every node a Stream.
   return {boot, dynamic_cast<Stream&>(choices)};
 }
-
-Standing ProgramSystem::standing(const Node& node) { return node.host().standing(); }
-
-Digest ProgramSystem::fingerprint(const Node& node) { return node.host().fingerprint(); }
-
-UnsyncedChanges ProgramSystem::unsynced(const Node& node) { return node.unsynced(); }
 
 std::optional<Exit> ProgramSystem::exit_of(const Node& node) {
   if (const auto down = node.last_step().power_cut) return Exit{.down = *down, .is_forced = true};
@@ -435,54 +429,37 @@ RunResult perform(const RunSource& source, const StackPool& stacks, ProgramPlan&
 }
 
 /// Whether a run without faults passes if each member is stopped in turn.
-bool bears_member_stops(const PlainScenario& scenario, const Cluster& cluster, const RunSettings& outer,
-                        RunnerState& state) {
+bool bears_member_stops(RunSource trial, RunnerState& state) {
   if (state.bears_member_stops) return *state.bears_member_stops;
-  RunSettings settings;
-  // The step timeout needs the progress, but nobody else may see it.
-  if (can_discard_reported_run()) settings.progress = outer.progress;
+  trial.member_stops = RunStyle::MemberStops::Trial;
   ProgramPlan plan;
-  const RunResult result = perform(
-      {scenario, cluster, settings, state.directories, nullptr, nullptr, RunStyle::MemberStops::Trial},
-      state.stacks, plan);
+  const RunResult result = perform(trial, state.stacks, plan);
   discard_reported_run();
   return state.bears_member_stops.emplace(!result.violation && result.unknown.empty() &&
                                           plan.run->stops.were_all_borne());
 }
 
-std::set<std::uint32_t> find_ending_services(const PlainScenario& scenario, const Cluster& cluster,
-                                             const RunSettings& outer, RunnerState& state) {
-  RunSettings settings;
-  if (can_discard_reported_run()) settings.progress = outer.progress;
+std::set<std::uint32_t> find_ending_services(RunSource trial, const StackPool& stacks) {
+  trial.is_trial_of_endings = true;
   ProgramPlan plan;
-  perform({.scenario = scenario,
-           .cluster = cluster,
-           .settings = settings,
-           .directories = state.directories,
-           .is_trial_of_endings = true},
-          state.stacks, plan);
+  perform(trial, stacks, plan);
   std::set<std::uint32_t> servers;
-  for (std::uint32_t i = 0; i < cluster.server_count; ++i)
+  for (std::uint32_t i = 0; i < trial.cluster.server_count; ++i)
     if (plan.run->hosts[i].has_exited) servers.insert(i);
   return servers;
 }
 
 /// Returns 0 if no failover shows. The cache has the milliseconds as the text of a file.
-Duration measure_failover(const PlainScenario& scenario, const Cluster& cluster, const RunSettings& outer,
-                          RunnerState& state) {
-  const CachedDisk cached(cluster, 0, "failover " + identity_of_hosts(cluster) + scenario.text_with({}));
+Duration measure_failover(RunSource trial, const StackPool& stacks) {
+  const Cluster& cluster = trial.cluster;
+  const CachedDisk cached(cluster, 0,
+                          "failover " + identity_of_hosts(cluster) + trial.scenario.text_with({}));
   if (const std::optional<DiskImage> image = cached.load())
     for (const auto& [id, file] : image->contents) return milliseconds(std::stoll(file.read(0, file.size())));
-  RunSettings settings;
-  if (can_discard_reported_run()) settings.progress = outer.progress;
   InputRecorder recorder(std::filesystem::canonical(cluster.scratch));
+  trial.inputs_of_failover_trial = &recorder;
   ProgramPlan plan;
-  perform({.scenario = scenario,
-           .cluster = cluster,
-           .settings = settings,
-           .directories = state.directories,
-           .inputs_of_failover_trial = &recorder},
-          state.stacks, plan);
+  perform(trial, stacks, plan);
   discard_reported_run();
   const std::int64_t ms = in_ms(plan.run->failovers.result().value_or(Duration{}));
   DiskImage image;
@@ -515,12 +492,15 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
   if (lessons.bears_member_stops) state.bears_member_stops = lessons.bears_member_stops;
   if (lessons.failover) state.failover = lessons.failover;
   if (lessons.ending_services) state.ending_services = lessons.ending_services;
-  const auto stops =
-      wants_member_stops(cluster, settings) && bears_member_stops(scenario, cluster, settings, state)
-          ? RunStyle::MemberStops::Judged
-          : RunStyle::MemberStops::None;
+  RunSettings of_trials;
+  // The step timeout needs the progress of a trial, but nobody else may see it.
+  if (can_discard_reported_run()) of_trials.progress = settings.progress;
+  const RunSource trial{scenario, cluster, of_trials, state.directories};
+  const auto stops = wants_member_stops(cluster, settings) && bears_member_stops(trial, state)
+                         ? RunStyle::MemberStops::Judged
+                         : RunStyle::MemberStops::None;
   if (!state.failover && wants_failover_time(cluster, settings))
-    state.failover = measure_failover(scenario, cluster, settings, state);
+    state.failover = measure_failover(trial, state.stacks);
   const auto source = [&](Coverage* counted, const RunHolds::Script* script) -> RunSource {
     return {.scenario = scenario,
             .cluster = cluster,
@@ -544,7 +524,7 @@ RunResult run_programs(const PlainScenario& scenario, const Cluster& cluster, Ru
     RunResult result = perform(source(coverage, nullptr), state.stacks, first);
     if (first.run->endings.has_guessed) {
       first = {};
-      state.ending_services = find_ending_services(scenario, cluster, settings, state);
+      state.ending_services = find_ending_services(trial, state.stacks);
       start_again(settings, "after a run without faults has shown which services end by themselves");
       result = perform(source(coverage, nullptr), state.stacks, first);
     }
