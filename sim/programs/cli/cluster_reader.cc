@@ -204,8 +204,12 @@ void check_model(const std::string& model) {
 
 void add_workload(const proto::Driver& driver, const proto::Server& first_block, Cluster& cluster) {
   require_input(!driver.has_image(), "driver: an image needs a command, and does not apply to a workload");
-  auto block = read_workload_block(driver, {first_block.hosts().begin(), first_block.hosts().end()});
-  require_input(block.has_value(), block ? "" : "driver: " + block.error());
+  std::optional<WorkloadBlock> block;
+  try {
+    block = read_workload_block(driver, {first_block.hosts().begin(), first_block.hosts().end()});
+  } catch (const CannotSimulate& error) {
+    throw CannotSimulate(fmt::format("driver: {}", error.what()));
+  }
   require_input(!cluster.workload && cluster.model.empty(), kOneHistory);
   if (!block->model.empty()) check_model(block->model);
   const auto servers = std::span(cluster.hosts).first(cluster.server_count);
@@ -298,7 +302,7 @@ void add_tool(const proto::PlainScenario& scenario, Cluster& cluster, ImageStore
 void add_property_host(const proto::PlainScenario& scenario, Cluster& cluster) {
   cluster.properties = require_valid(read_properties(scenario));
   if (cluster.properties.empty()) return;
-  PropertyRunner runner = require_valid(property_runner_for(cluster.properties));
+  PropertyRunner runner = property_runner_for(cluster.properties);
   FileCopies copies;
   for (const proto::Property& property : scenario.property()) {
     const proto::PropertyTest* const test = test_of(property);

@@ -16,6 +16,7 @@
 
 #include "sim/base/strings.h"
 #include "sim/cli/complain.h"
+#include "sim/linux/base/cannot_simulate.h"
 #include "sim/linux/base/text.h"
 #include "sim/linux/process.h"
 #include "sim/programs/base/embedded_files.h"
@@ -211,8 +212,11 @@ std::string driver_block(const std::string& client, const std::string& workload,
 void check_driver(const std::string& client, const std::string& workload) {
   const proto::PlainScenario scenario =
       parse_own_text("title: \"trial\"\n" + driver_block(client, workload, {}));
-  if (const auto block = read_workload_block(scenario.driver(0), {"n1"}); !block)
-    throw InitFailure{kUsage, block.error()};
+  try {
+    read_workload_block(scenario.driver(0), {"n1"});
+  } catch (const CannotSimulate& error) {
+    throw InitFailure{kUsage, error.what()};
+  }
   const std::vector<std::string> words = split_words(client);
   if (words.size() == 1 && words.front() == "http")
     throw InitFailure{

@@ -85,8 +85,7 @@ std::expected<std::vector<StatedProperty>, std::string> read_properties(
   return properties;
 }
 
-std::expected<PropertyRunner, std::string> property_runner_for(
-    const std::vector<StatedProperty>& properties) {
+PropertyRunner property_runner_for(const std::vector<StatedProperty>& properties) {
   ShippedClient needs;
   needs.name = "property";
   for (const StatedProperty& property : properties) {
@@ -96,11 +95,9 @@ std::expected<PropertyRunner, std::string> property_runner_for(
     needs.remedy += (needs.module.empty() ? "" : ", and ") + client->remedy;
     needs.module += (needs.module.empty() ? "" : ", ") + client->module;
   }
-  const auto python = python_for(needs);
-  if (!python) return std::unexpected(python.error());
-  return PropertyRunner{
-      fmt::format("exec {}{} {}", shell_word(*python), needs.module.empty() ? " -S" : "", kRunnerFile),
-      {std::string(kRunnerFile), std::string(find_example(kRunnerFile)->text), 0644}};
+  return PropertyRunner{fmt::format("exec {}{} {}", shell_word(python_for(needs)),
+                                    needs.module.empty() ? " -S" : "", kRunnerFile),
+                        {std::string(kRunnerFile), std::string(find_example(kRunnerFile)->text), 0644}};
 }
 
 }  // namespace pawl::sim::external

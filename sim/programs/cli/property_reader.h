@@ -27,7 +27,7 @@ struct PropertyRunner {
   std::string command;
   CopiedFile file;
 };
-/// The error says what to install.
-std::expected<PropertyRunner, std::string> property_runner_for(const std::vector<StatedProperty>& properties);
+/// Throws CannotSimulate, which says what to install.
+PropertyRunner property_runner_for(const std::vector<StatedProperty>& properties);
 
 }  // namespace pawl::sim::external

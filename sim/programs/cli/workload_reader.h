@@ -1,7 +1,6 @@
 #pragma once
 // Reads a driver block that names a workload and a client.
 
-#include <expected>
 #include <string>
 #include <vector>
 
@@ -28,8 +27,7 @@ struct WorkloadBlock {
 
 /// Whether the block has any field that belongs to a workload.
 bool has_workload_fields(const proto::Driver& driver);
-/// `first_servers` are the hosts of the first server block. The error says what is wrong with the block.
-std::expected<WorkloadBlock, std::string> read_workload_block(const proto::Driver& driver,
-                                                              const std::vector<std::string>& first_servers);
+/// `first_servers` are the hosts of the first server block. Throws CannotSimulate if the block is wrong.
+WorkloadBlock read_workload_block(const proto::Driver& driver, const std::vector<std::string>& first_servers);
 
 }  // namespace pawl::sim::external

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "sim/base/strings.h"
+#include "sim/linux/base/cannot_simulate.h"
 #include "sim/programs/base/embedded_files.h"
 
 namespace pawl::sim::external {
@@ -76,7 +77,7 @@ std::optional<ShippedClient> shipped_client_of(std::string_view command) {
   return std::nullopt;
 }
 
-std::expected<std::string, std::string> python_for(const ShippedClient& client) {
+std::string python_for(const ShippedClient& client) {
   // Debian's packages are only for its own Python, which need not be the first on PATH. A version manager's
   // script would be slow to simulate, so the interpreter names itself.
   for (const char* python : {"python3", "/usr/bin/python3"}) {
@@ -85,23 +86,20 @@ std::expected<std::string, std::string> python_for(const ShippedClient& client) 
                     client.module.empty() ? "json" : client.module));
     if (!path.empty()) return path;
   }
-  if (client.module.empty()) return std::unexpected(fmt::format("the {} client needs python3", client.name));
-  return std::unexpected(fmt::format("the {} client needs the Python module {}; install {}", client.name,
-                                     client.module, client.remedy));
+  if (client.module.empty()) throw CannotSimulate(fmt::format("the {} client needs python3", client.name));
+  throw CannotSimulate(fmt::format("the {} client needs the Python module {}; install {}", client.name,
+                                   client.module, client.remedy));
 }
 
-std::expected<ClientProgram, std::string> program_for(const ShippedClient& client,
-                                                      const std::vector<std::string>& own_files) {
+ClientProgram program_for(const ShippedClient& client, const std::vector<std::string>& own_files) {
   const std::string name = client.file.substr(0, client.file.rfind('.'));
   const std::string script = name + ".py";
   if (client.file != script && std::ranges::count(own_files, script) == 0)
     return ClientProgram{"exec ./" + name, {{name, std::string(compiled_client(name)), 0755}}};
-  const auto python = python_for(client);
-  if (!python) return std::unexpected(python.error());
   // Looking for installed packages is a third of Python's start. A user's copy may need them.
   const bool needs_packages = !client.module.empty() || !own_files.empty();
-  ClientProgram program{fmt::format("exec {}{} {}", shell_word(*python), needs_packages ? "" : " -S", script),
-                        {}};
+  ClientProgram program{
+      fmt::format("exec {}{} {}", shell_word(python_for(client)), needs_packages ? "" : " -S", script), {}};
   for (const ExampleFile& file : example_files())
     if (file.path.starts_with(kClientsDirectory) && file.path.ends_with(".py"))
       program.files.push_back({std::string(file.name()), std::string(file.text), 0644});

@@ -3,7 +3,6 @@
 // do.
 
 #include <cstdint>
-#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,8 +34,8 @@ std::string shipped_client_names();
 /// The client that the first word of this command names, if it does.
 std::optional<ShippedClient> shipped_client_of(std::string_view command);
 
-/// The path of a Python that has the client's library. The error is one line that says what to install.
-std::expected<std::string, std::string> python_for(const ShippedClient& client);
+/// The path of a Python that has the client's library. Throws CannotSimulate, which says what to install.
+std::string python_for(const ShippedClient& client);
 /// The bytes of the program with this name, such as redis_client; empty if there is none.
 std::string_view compiled_client(std::string_view name);
 
@@ -47,7 +46,6 @@ struct ClientProgram {
   std::vector<CopiedFile> files;
 };
 /// `own_files` are the names of the files of the driver's block, one of which may replace the client.
-std::expected<ClientProgram, std::string> program_for(const ShippedClient& client,
-                                                      const std::vector<std::string>& own_files);
+ClientProgram program_for(const ShippedClient& client, const std::vector<std::string>& own_files);
 
 }  // namespace pawl::sim::external
