@@ -18,15 +18,6 @@
 namespace pawl::sim {
 namespace {
 
-/// As the page draws it.
-CauseCurve curve_of(const Cause& cause) {
-  CauseCurve curve;
-  for (const CausePoint& point : cause.points)
-    curve.points.push_back({point.event, point.at, point.failures, point.branches});
-  curve.jump_event = cause.has_jump ? cause.after_jump.event : 0;
-  return curve;
-}
-
 /// The choices that an earlier `minimize` has left for the failure that the command line names.
 std::optional<ChoiceList> earlier_minimal(const RunOrigin& origin) {
   const auto& [named, directory] = named_failure();
@@ -82,8 +73,9 @@ ExitCode cause(const Subject& subject, FailingRun& asked) {
     const RunSettings run = settings_for(asked.invocation, asked.seed, settings.start.choices.get());
     const EvidencePlace place = minimizes ? EvidencePlace{minimal_folder(asked)}
                                           : place_of(asked.invocation, asked.seed, asked.evidence);
-    const std::string folder = leave_evidence(stdout, settings.trials.source(), run, asked.invocation, place,
-                                              {{}, curve_of(*cause)});
+    const std::string folder =
+        leave_evidence(stdout, settings.trials.source(), run, asked.invocation, place,
+                       {{}, {cause->points, cause->has_jump ? cause->after_jump.event : 0}});
     if (!folder.empty() &&
         !write_file((std::filesystem::path(folder) / "cause.json").string(), json_text(*cause)))
       return kCannotWrite;

@@ -133,7 +133,7 @@ Row row_of_entry(const Story::Entry& it) {
   return {it.step, it.told.index, it.told.number, rows(it.told.requests, std::identity())};
 }
 
-Row row_of_point(const CauseCurve::Point& it) { return {it.event, it.at, it.failures, it.branches}; }
+Row row_of_point(const CausePoint& it) { return {it.event, it.at, it.failures, it.branches}; }
 
 Fields fields_of_violation(const Violation& it) {
   return {{"oracle", it.oracle},

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/oracle/findings.h"
+#include "sim/search/cause.h"
 #include "sim/trace/story.h"
 
 namespace pawl::sim {
@@ -19,14 +20,8 @@ using CallName = std::pair<std::int64_t, SimTime>;
 
 /// How likely a run was to fail, seen from some of its moments: so many of so many branches begun there did.
 struct CauseCurve {
-  struct Point {
-    std::uint64_t event = 0;
-    SimTime at;
-    std::uint64_t failures = 0;
-    std::uint64_t branches = 0;
-  };
   /// In the order of events.
-  std::vector<Point> points;
+  std::vector<CausePoint> points;
   /// The event of the point at which the failure had become likely; 0: none stands out.
   std::uint64_t jump_event = 0;
 };

@@ -36,6 +36,10 @@ std::string descriptor_path(const Tracee& thread, int descriptor) {
   return fmt::format("/proc/{}/fd/{}", thread.tid, descriptor);
 }
 
+std::string directory_path(const Tracee& thread, int directory) {
+  return directory == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid) : descriptor_path(thread, directory);
+}
+
 std::uint64_t position_of(const Thread& thread, int descriptor) {
   if (const off_t position = lseek(thread.group->copies.of(descriptor), 0, SEEK_CUR); position >= 0)
     return static_cast<std::uint64_t>(position);

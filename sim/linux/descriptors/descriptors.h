@@ -11,6 +11,8 @@ namespace pawl::sim::external {
 
 /// The link in /proc through which the supervisor reaches a descriptor of the thread.
 std::string descriptor_path(const Tracee& thread, int descriptor);
+/// As that, for the directory of a call such as openat, which may be AT_FDCWD.
+std::string directory_path(const Tracee& thread, int directory);
 /// The file offset of the descriptor.
 std::uint64_t position_of(const Thread& thread, int descriptor);
 

@@ -114,11 +114,7 @@ std::optional<DiskCalls::NamedFile> DiskCalls::named_file(const Thread& thread,
   if (!path) return std::nullopt;
   std::error_code error;
   fs::path real = paths_.resolve(thread, *path);
-  if (real.is_relative()) {
-    const std::string base = path->directory == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid)
-                                                         : descriptor_path(thread, path->directory);
-    real = fs::read_symlink(base, error) / real;
-  }
+  if (real.is_relative()) real = fs::read_symlink(directory_path(thread, path->directory), error) / real;
   std::string normal = real.lexically_normal();
   if (normal.ends_with('/')) normal.pop_back();
   if (!descriptors_.is_data(normal) || std::ranges::count(report_paths_, paths_.visible_path(normal)) > 0)

@@ -189,9 +189,7 @@ void Paths::translate_program(Thread& thread) {
 
 void Paths::show_path(const Thread& thread, const CallPath& real) const {
   if (observer_ == nullptr || real.path.empty()) return;
-  const std::string start = real.path.starts_with('/')   ? ""
-                            : real.directory == AT_FDCWD ? fmt::format("/proc/{}/cwd/", thread.tid)
-                                                         : descriptor_path(thread, real.directory) + '/';
+  const std::string start = real.path.starts_with('/') ? "" : directory_path(thread, real.directory) + '/';
   observer_->on_path(thread.tid, start + real.path, thread.call() == SYS_open || thread.call() == SYS_openat);
 }
 
@@ -404,9 +402,7 @@ std::optional<std::string> Paths::walk_into_mounts(const Thread& thread, const C
   std::error_code error;
   fs::path at = "/";
   if (!path.path.starts_with('/'))
-    at = visible_path(fs::read_symlink(path.directory == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid)
-                                                                  : descriptor_path(thread, path.directory),
-                                       error));
+    at = visible_path(fs::read_symlink(directory_path(thread, path.directory), error));
   const auto is_above_mount = [&] {
     return at == "/" || (!is_mounted(at) &&
                          is_any_mount([&](std::string_view mount) { return lies_in(mount, at.native()); }));

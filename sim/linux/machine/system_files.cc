@@ -83,30 +83,18 @@ std::optional<std::string> SystemFiles::current_content_of(const Thread& thread,
 }
 
 bool SystemFiles::handle(Thread& thread) {
-  if (is_lookup(thread.call())) {
-    const std::string path = path_of(thread);
-    if (const auto found = substitutes_.find(path);
-        found != substitutes_.end() && !found->second.is_writable) {
-      look_up_substitute(thread, found->second);
-    } else if (auto content = current_content_of(thread, path)) {
-      Substitute current{.content = std::move(*content)};
-      look_up_substitute(thread, current);
-    } else if (is_networked_ && proc_.process_path(thread, path) && is_hidden(thread, path)) {
-      // Programs that find a file expect to open it. Other hidden paths lie on the way to visible ones.
-      thread.decline(ENOENT, path);
-    }
-    return thread.call() < 0;
-  }
-  if (thread.call() != SYS_open && thread.call() != SYS_openat) return false;
-  const int path_argument = thread.call() == SYS_openat ? 1 : 0;
+  const bool opens = thread.call() == SYS_open || thread.call() == SYS_openat;
+  if (!opens && !is_lookup(thread.call())) return false;
   const std::string path = path_of(thread);
-  const int flags = thread.int_argument(path_argument + 1) & (O_CLOEXEC | O_ACCMODE);
-  if (const auto found = substitutes_.find(path); found != substitutes_.end()) {
-    open_substitute(thread, found->second, flags);
+  const auto use = opens ? &SystemFiles::open_substitute : &SystemFiles::look_up_substitute;
+  if (const auto found = substitutes_.find(path);
+      found != substitutes_.end() && (opens || !found->second.is_writable)) {
+    (this->*use)(thread, found->second);
   } else if (auto content = current_content_of(thread, path)) {
     Substitute current{.content = std::move(*content)};
-    open_substitute(thread, current, flags);
-  } else if (is_hidden(thread, path)) {
+    (this->*use)(thread, current);
+  } else if ((opens || (is_networked_ && proc_.process_path(thread, path))) && is_hidden(thread, path)) {
+    // Programs that find a file expect to open it. A lookup may pass other hidden paths on its way.
     thread.decline(ENOENT, path);
   }
   return thread.call() < 0;
@@ -141,7 +129,8 @@ void SystemFiles::look_up_substitute(Thread& thread, Substitute& substitute) {
   status_.report(thread, status);
 }
 
-void SystemFiles::open_substitute(Thread& thread, Substitute& substitute, int flags) {
+void SystemFiles::open_substitute(Thread& thread, Substitute& substitute) {
+  const int flags = thread.int_argument(thread.call() == SYS_openat ? 2 : 1) & (O_CLOEXEC | O_ACCMODE);
   if (!substitute.is_writable && (flags & O_ACCMODE) != O_RDONLY) return thread.answer(-EACCES);
   thread.answer(tracer_.open_own_file(thread, descriptor_of(substitute), flags));
 }

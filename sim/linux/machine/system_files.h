@@ -33,7 +33,7 @@ class SystemFiles {
   int descriptor_of(Substitute& substitute);
   void look_up_substitute(Thread& thread, Substitute& substitute);
   bool is_hidden(const Thread& thread, std::string_view path) const;
-  void open_substitute(Thread& thread, Substitute& substitute, int flags);
+  void open_substitute(Thread& thread, Substitute& substitute);
 
   Tracer& tracer_;
   const Paths& paths_;

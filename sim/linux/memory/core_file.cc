@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sim/linux/base/file_descriptor.h"
+#include "sim/linux/descriptors/transfer_call.h"
 #include "sim/linux/memory/memory_map.h"
 
 namespace pawl::sim::external {
@@ -23,14 +24,9 @@ constexpr std::uint64_t kCorePageSize = 4096;
 constexpr std::uint64_t kDumpedFileBytesMax = std::uint64_t{256} << 20U;
 constexpr std::uint64_t kDumpedMemoryBytesMax = std::uint64_t{4} << 30U;
 
-template <class Value>
-std::string_view core_bytes(const Value& value) {
-  return {reinterpret_cast<const char*>(&value), sizeof value};
-}
-
 void add_note(std::string& notes, std::uint32_t type, std::string_view content) {
   constexpr std::string_view kOwner{"CORE\0\0\0\0", 8};
-  notes += core_bytes(Elf64_Nhdr{sizeof "CORE", static_cast<std::uint32_t>(content.size()), type});
+  notes += raw_bytes(Elf64_Nhdr{sizeof "CORE", static_cast<std::uint32_t>(content.size()), type});
   notes += kOwner;
   notes += content;
   notes.resize((notes.size() + 3) / 4 * 4);
@@ -45,10 +41,10 @@ void add_thread_notes(std::string& notes, const Thread& thread, int signal) {
   status.pr_cursig = static_cast<short>(signal);
   status.pr_pid = thread.id;
   std::memcpy(&status.pr_reg, &registers, sizeof registers);
-  add_note(notes, NT_PRSTATUS, core_bytes(status));
+  add_note(notes, NT_PRSTATUS, raw_bytes(status));
   user_fpregs_struct floats{};
   if (ptrace(PTRACE_GETFPREGS, thread.tid, nullptr, &floats) == 0)
-    add_note(notes, NT_FPREGSET, core_bytes(floats));
+    add_note(notes, NT_FPREGSET, raw_bytes(floats));
 }
 
 std::string notes_of(ThreadTable& threads, const Thread& first, int signal) {
@@ -57,7 +53,7 @@ std::string notes_of(ThreadTable& threads, const Thread& first, int signal) {
   process.pr_pid = first.group->id;
   first.group->program.copy(process.pr_fname, sizeof process.pr_fname - 1);
   first.group->program.copy(process.pr_psargs, sizeof process.pr_psargs - 1);
-  add_note(notes, NT_PRPSINFO, core_bytes(process));
+  add_note(notes, NT_PRPSINFO, raw_bytes(process));
   const std::vector<Elf64_auxv_t> entries = auxiliary_vector_of(first);
   add_note(notes, NT_AUXV,
            {reinterpret_cast<const char*>(entries.data()), entries.size() * sizeof(Elf64_auxv_t)});
@@ -149,9 +145,9 @@ void write_core_file(ThreadTable& threads, const Thread& first, const CoreFileRe
   std::erase_if(regions, [](const MemoryRegion& region) { return !is_dumped(region); });
   regions.resize(std::min<std::size_t>(regions.size(), PN_XNUM - 2));
 
-  std::string head(core_bytes(core_header(regions.size() + 1)));
+  std::string head(raw_bytes(core_header(regions.size() + 1)));
   std::uint64_t offset = head.size() + (regions.size() + 1) * sizeof(Elf64_Phdr);
-  head += core_bytes(Elf64_Phdr{PT_NOTE, 0, offset, 0, 0, notes.size(), 0, 4});
+  head += raw_bytes(Elf64_Phdr{PT_NOTE, 0, offset, 0, 0, notes.size(), 0, 4});
   offset = (offset + notes.size() + kCorePageSize - 1) / kCorePageSize * kCorePageSize;
   // It holds the program's memory, with any secrets, so it is private before it has any content.
   unlink((name + ".core").c_str());
@@ -163,7 +159,7 @@ void write_core_file(ThreadTable& threads, const Thread& first, const CoreFileRe
     const std::uint64_t size = region.end - region.begin;
     const std::uint32_t flags = PF_R | (region.permissions.contains('w') ? PF_W : 0U) |
                                 (region.permissions.contains('x') ? PF_X : 0U);
-    head += core_bytes(Elf64_Phdr{PT_LOAD, flags, offset, region.begin, 0, size, size, kCorePageSize});
+    head += raw_bytes(Elf64_Phdr{PT_LOAD, flags, offset, region.begin, 0, size, size, kCorePageSize});
     copy_memory(first, region, offset, out);
     offset += size;
   }

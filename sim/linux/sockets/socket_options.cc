@@ -33,8 +33,6 @@ constexpr std::array<OptionName, 12> kSwitches{{{IPPROTO_IP, IP_PKTINFO},
                                                 {IPPROTO_TCP, TCP_CORK},
                                                 {IPPROTO_TCP, TCP_QUICKACK}}};
 
-std::string bytes_of(int value) { return {reinterpret_cast<const char*>(&value), sizeof value}; }
-
 /// What Linux stores for this value. Nothing if it refuses the value.
 std::optional<int> stored_number(OptionName option, int value) {
   constexpr int kSecondsMax = 32'767;
@@ -64,7 +62,7 @@ void set_option(Thread& thread, Socket& socket, OptionName option, std::size_t s
     // A stand-in polls as readable with a single byte.
     if (option == OptionName(SOL_SOCKET, SO_RCVLOWAT) && *number > 1)
       return thread.decline(ENOPROTOOPT, "SO_RCVLOWAT above 1");
-    value = bytes_of(*number);
+    value = raw_bytes(*number);
   }
   socket.options[option] = std::move(value);
   if (socket.connection) socket.connection->set_timeouts(timeouts_of(socket));
@@ -99,13 +97,13 @@ void access_socket_option(Thread& thread, Socket& socket, OptionForm form) {
     return thread.answer(thread.call() == SYS_setsockopt ? -ENOPROTOOPT : -EOPNOTSUPP);
   if (thread.call() == SYS_setsockopt) return set_option(thread, socket, option, form.size);
   const auto stored = socket.options.find(option);
-  std::string value = stored != socket.options.end() ? stored->second : bytes_of(form.initial);
+  std::string value = stored != socket.options.end() ? stored->second : raw_bytes(form.initial);
   value.resize(form.size);
   answer_with_option(thread, std::move(value));
 }
 
 void report_socket_option(Thread& thread, Socket& socket) {
-  answer_with_option(thread, bytes_of(reported_value(socket, thread.int_argument(2))));
+  answer_with_option(thread, raw_bytes(reported_value(socket, thread.int_argument(2))));
 }
 
 void report_tcp_state(Thread& thread, const Socket& socket) {
