@@ -73,12 +73,6 @@ CallRow refused(CallSelector selector, int error, std::string_view reason);
 CallRow replaced(CallSelector selector, int error, std::string_view reason);
 CallRow unsupported(CallSelector selector, std::string_view reason);
 
-/// A CallHandler that calls a method of one of the Kernel's parts.
-template <auto part, auto method>
-void handler(Kernel& kernel, Thread& thread) {
-  ((kernel.*part).*method)(thread);
-}
-
 struct CallSection {
   std::string_view title;
   std::vector<CallRow> rows;

@@ -1,6 +1,8 @@
 #pragma once
 // The kernel that a program sees: the parts that answer its system calls. Each uses only those above it.
 
+#include <tuple>
+
 #include "sim/linux/descriptors/copies.h"
 #include "sim/linux/descriptors/polling.h"
 #include "sim/linux/descriptors/transfers.h"
@@ -26,6 +28,15 @@ struct Kernel {
 
   /// Treats the thread's call as its row in call_table.h says.
   void handle_call(Thread& thread);
+
+  /// Returns the part of whose class this is a method.
+  template <class Method, class Part>
+  Part& part_with(Method Part::*) {
+    return std::get<Part&>(std::tie(clock, cpu_clocks, machine, scheduling, futexes, signals, trap_signal,
+                                    family, timers, segments, semaphores, descriptors, mapped_writes, files,
+                                    attributes, names, status, listings, locks, watches, async_io, copies,
+                                    sockets, transfers, polling, processes));
+  }
 
   /// May be null.
   const NetworkedHost* host;
@@ -74,5 +85,11 @@ struct Kernel {
   Loader loader{tracer, image, machine, instructions};
   Processes processes;
 };
+
+/// A CallHandler that calls a method of one of the Kernel's parts.
+template <auto method>
+void handler(Kernel& kernel, Thread& thread) {
+  (kernel.part_with(method).*method)(thread);
+}
 
 }  // namespace pawl::sim::external

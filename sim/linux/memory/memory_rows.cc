@@ -19,8 +19,8 @@ CallSelector segment_command(std::string_view name, std::uint32_t value) {
 }
 
 CallRow semaphore_row(std::string_view name, std::uint32_t value) {
-  return simulated({"semctl", name, {{2, value}}}, handler<&Kernel::semaphores, &Semaphores::control>,
-                   "semaphore_values", "Acts on the simulated set.");
+  return simulated({"semctl", name, {{2, value}}}, handler<&Semaphores::control>, "semaphore_values",
+                   "Acts on the simulated set.");
 }
 
 constexpr std::string_view kOwnMemory = "Concerns only the program's own memory.";
@@ -40,26 +40,20 @@ CallSection memory_rows() {
           refused({"mbind get_mempolicy set_mempolicy"}, ENOSYS, "As on a kernel without NUMA."),
           refused({"mincore"}, ENOSYS, "The real page cache would show."),
 
-          simulated({"shmget"}, handler<&Kernel::segments, &SharedSegments::get>, "shared_segments",
+          simulated({"shmget"}, handler<&SharedSegments::get>, "shared_segments",
                     "A segment belongs to the host. It survives a kill, and is lost at a power cut."),
-          simulated({"shmat"}, handler<&Kernel::segments, &SharedSegments::attach>, "shared_segments",
-                    "Maps the segment."),
-          simulated({"shmdt"}, handler<&Kernel::segments, &SharedSegments::detach>, "shared_segments",
-                    "Unmaps the segment."),
-          simulated(segment_command("IPC_STAT", IPC_STAT),
-                    handler<&Kernel::segments, &SharedSegments::report>, "shared_segments",
-                    "Counts the attachments of the same command. The times are 0."),
-          simulated(segment_command("IPC_SET", IPC_SET),
-                    handler<&Kernel::segments, &SharedSegments::set_mode>, "shared_segments",
-                    "Sets the mode."),
-          simulated(segment_command("IPC_RMID", IPC_RMID),
-                    handler<&Kernel::segments, &SharedSegments::remove>, "shared_segments",
-                    "The segment stays while it is attached."),
+          simulated({"shmat"}, handler<&SharedSegments::attach>, "shared_segments", "Maps the segment."),
+          simulated({"shmdt"}, handler<&SharedSegments::detach>, "shared_segments", "Unmaps the segment."),
+          simulated(segment_command("IPC_STAT", IPC_STAT), handler<&SharedSegments::report>,
+                    "shared_segments", "Counts the attachments of the same command. The times are 0."),
+          simulated(segment_command("IPC_SET", IPC_SET), handler<&SharedSegments::set_mode>,
+                    "shared_segments", "Sets the mode."),
+          simulated(segment_command("IPC_RMID", IPC_RMID), handler<&SharedSegments::remove>,
+                    "shared_segments", "The segment stays while it is attached."),
           refused({"shmctl"}, EINVAL, "Only tools list or lock segments."),
-          simulated({"semget"}, handler<&Kernel::semaphores, &Semaphores::get>, "semaphore_values",
-                    "As `shmget`."),
-          simulated({"semop semtimedop"}, handler<&Kernel::semaphores, &Semaphores::operate>,
-                    "semaphore_waits", "Waits in simulated time."),
+          simulated({"semget"}, handler<&Semaphores::get>, "semaphore_values", "As `shmget`."),
+          simulated({"semop semtimedop"}, handler<&Semaphores::operate>, "semaphore_waits",
+                    "Waits in simulated time."),
           semaphore_row("IPC_STAT", IPC_STAT),
           semaphore_row("IPC_SET", IPC_SET),
           semaphore_row("IPC_RMID", IPC_RMID),

@@ -50,9 +50,8 @@ CallRow option_row(CallSelector selector, CallHandler handler, std::string_view 
 }
 
 CallRow report_row(std::string_view name, std::uint32_t number) {
-  return simulated({"getsockopt", name, {{1, SOL_SOCKET}, {2, number}}},
-                   handler<&Kernel::sockets, &Sockets::report_option>, "reported_options",
-                   "Describes the simulated socket.")
+  return simulated({"getsockopt", name, {{1, SOL_SOCKET}, {2, number}}}, handler<&Sockets::report_option>,
+                   "reported_options", "Describes the simulated socket.")
       .on_hosts();
 }
 
@@ -67,8 +66,7 @@ std::vector<CallRow> general_option_rows() {
       report_row("SO_PROTOCOL", SO_PROTOCOL),
       report_row("SO_ACCEPTCONN", SO_ACCEPTCONN),
       simulated({"getsockopt", "SO_PEERCRED", {{1, SOL_SOCKET}, {2, SO_PEERCRED}}},
-                handler<&Kernel::sockets, &Sockets::report_peer>, "reported_options",
-                "Gives the simulated IDs."),
+                handler<&Sockets::report_peer>, "reported_options", "Gives the simulated IDs."),
       option_row(socket_option("SO_REUSEADDR", SOL_SOCKET, SO_REUSEADDR), stored_option<0>,
                  "Lets sockets that do not listen share an address. There is no TIME_WAIT."),
       option_row(socket_option("SO_REUSEPORT", SOL_SOCKET, SO_REUSEPORT), stored_option<0>,
@@ -187,28 +185,26 @@ CallSection socket_rows() {
   CallSection section{
       "Sockets",
       {
-          simulated({"socket"}, handler<&Kernel::sockets, &Sockets::create>, "addresses",
+          simulated({"socket"}, handler<&Sockets::create>, "addresses",
                     "A host has TCP and UDP over IPv4 and IPv6, `AF_UNIX`, and netlink's lists of "
                     "interfaces, addresses and routes. A node has no sockets."),
-          simulated({"bind"}, handler<&Kernel::sockets, &Sockets::bind>, "addresses local_streams",
+          simulated({"bind"}, handler<&Sockets::bind>, "addresses local_streams",
                     "The names of `AF_UNIX` sockets belong to the host."),
-          simulated({"listen"}, handler<&Kernel::sockets, &Sockets::listen>, "addresses",
-                    "The backlog is at most 4,096."),
-          simulated({"connect"}, handler<&Kernel::sockets, &Sockets::connect>, "addresses local_streams",
+          simulated({"listen"}, handler<&Sockets::listen>, "addresses", "The backlog is at most 4,096."),
+          simulated({"connect"}, handler<&Sockets::connect>, "addresses local_streams",
                     "Reaches only simulated hosts, and waits in simulated time."),
-          simulated({"accept accept4"}, handler<&Kernel::sockets, &Sockets::accept>, "addresses old_accept",
+          simulated({"accept accept4"}, handler<&Sockets::accept>, "addresses old_accept",
                     "Waits in simulated time."),
-          simulated({"getsockname getpeername"}, handler<&Kernel::sockets, &Sockets::report_name>,
-                    "addresses", "Simulated addresses.")
+          simulated({"getsockname getpeername"}, handler<&Sockets::report_name>, "addresses",
+                    "Simulated addresses.")
               .on_hosts(),
-          simulated({"sendmmsg recvmmsg"}, handler<&Kernel::sockets, &Sockets::transfer_many>,
-                    "many_datagrams",
+          simulated({"sendmmsg recvmmsg"}, handler<&Sockets::transfer_many>, "many_datagrams",
                     "Only for UDP. `recvmmsg` waits for one datagram, as with `MSG_WAITFORONE`."),
           simulated(
-              {"shutdown"}, handler<&Kernel::sockets, &Sockets::shut_down>, "half_close ends_of_waits",
+              {"shutdown"}, handler<&Sockets::shut_down>, "half_close ends_of_waits",
               "The peer reads the end of the stream. Ends the calls that wait on the socket, also `accept`."),
           passed_on({"socketpair"}, "socket_pair", "Leads nowhere outside the program."),
-          simulated({"ioctl", "FIONREAD", {{1, FIONREAD}}}, handler<&Kernel::sockets, &Sockets::count_unread>,
+          simulated({"ioctl", "FIONREAD", {{1, FIONREAD}}}, handler<&Sockets::count_unread>,
                     "peek_and_count datagram_boundaries",
                     "Gives the unread bytes, or the size of the next datagram.")
               .on_hosts(),
