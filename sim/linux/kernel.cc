@@ -42,7 +42,7 @@ Kernel::Kernel(const ProcessSetup& setup, ProcessDisk& disk)
       descriptors(setup, disk, tracer, threads, streams, timers),
       paths(setup, tracer, threads),
       mapped_writes(disk, tracer, threads),
-      files({disk, tracer, threads, clock, descriptors, paths, mapped_writes}),
+      files({io, disk, paths, mapped_writes}),
       attributes(disk, tracer, clock, paths),
       names(disk, tracer, descriptors, paths, files, attributes),
       status(disk, tracer, paths, files),
@@ -50,9 +50,8 @@ Kernel::Kernel(const ProcessSetup& setup, ProcessDisk& disk)
       watches(ipc, disk, tracer, paths),
       proc_files(setup, threads, clock, paths, status),
       system_files(setup, tracer, paths, proc_files, status, machine),
-      local_sockets({ipc, disk, tracer, threads, waits, descriptors, paths, names}),
-      sockets({tracer, threads, clock, waits, descriptors, streams, datagrams, host,
-               host != nullptr ? &local_sockets : nullptr}),
+      local_sockets({io, ipc, disk, paths, names}),
+      sockets({io, streams, datagrams, host != nullptr ? &local_sockets : nullptr}),
       processes({tracer, threads, clock, family, futexes, timers, loader, streams,
                  setup.host != nullptr || setup.program.is_of_user, setup.program.keeps_background}) {
   threads.signals_other_commands =

@@ -60,6 +60,7 @@ struct Kernel {
   SharedSegments segments{ipc, tracer, threads};
   Semaphores semaphores{ipc, threads, waits};
   Descriptors descriptors;
+  IoParts io{tracer, threads, clock, waits, descriptors, host};
   Paths paths;
   MappedWrites mapped_writes;
   Files files;
@@ -70,16 +71,15 @@ struct Kernel {
   FileLocks locks{tracer, threads, waits};
   NamedPipes pipes{ipc, tracer, threads, waits, paths};
   FileWatches watches;
-  AsyncIo async_io{{tracer, threads, waits, descriptors, files}};
+  AsyncIo async_io{{io, files}};
   ProcFiles proc_files;
   SystemFiles system_files;
   /// Used only on a networked host.
   LocalSockets local_sockets;
-  Datagrams datagrams{{tracer, threads, clock, waits, descriptors, host}};
-  Copies copies{{tracer, threads, clock, waits, descriptors, files, host}};
+  Datagrams datagrams{io};
+  Copies copies{{io, files}};
   Sockets sockets;
-  Transfers transfers{
-      {tracer, threads, waits, descriptors, streams, files, machine, sockets, signals, watches, timers}};
+  Transfers transfers{{io, streams, files, machine, sockets, signals, watches, timers}};
   Polling polling{tracer, clock, waits, signals, descriptors, streams};
   Instructions instructions{tracer, clock, machine};
   Loader loader{tracer, image, machine, instructions};
@@ -90,6 +90,14 @@ struct Kernel {
 template <auto method>
 void handler(Kernel& kernel, Thread& thread) {
   (kernel.part_with(method).*method)(thread);
+}
+
+/// As that, for a method that also takes what `find` finds for the call. If it finds nothing, it has dealt
+/// with the call.
+template <auto find, auto method>
+void handler_with(Kernel& kernel, Thread& thread) {
+  auto& part = kernel.part_with(method);
+  if (const auto found = (part.*find)(thread)) (part.*method)(thread, *found);
 }
 
 }  // namespace pawl::sim::external

@@ -13,16 +13,10 @@ namespace pawl::sim::external {
 
 class Copies final : IoWaiter {
  public:
-  struct Parts {
-    Tracer& tracer;
-    ThreadTable& threads;
-    VirtualClock& clock;
-    IoWaits& waits;
-    Descriptors& descriptors;
+  struct Parts : IoParts {
     Files& files;
-    /// May be null.
-    const NetworkedHost* host;
   };
+
   explicit Copies(const Parts& parts) : parts_(parts) {}
 
   /// The thread is at one of the three calls.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "sim/linux/descriptors/io_waits.h"
 #include "sim/linux/descriptors/streams.h"
 #include "sim/linux/time/timers.h"
 
@@ -53,6 +54,17 @@ class Descriptors {
   ThreadTable& threads_;
   const Streams& streams_;
   Timers& timers_;
+};
+
+/// The parts of the kernel that all calls on descriptors use.
+struct IoParts {
+  Tracer& tracer;
+  ThreadTable& threads;
+  VirtualClock& clock;
+  IoWaits& waits;
+  Descriptors& descriptors;
+  /// It is null if the program is on no host, and so has no simulated sockets.
+  const NetworkedHost* host;
 };
 
 }  // namespace pawl::sim::external

@@ -10,11 +10,7 @@ namespace pawl::sim::external {
 
 class Transfers final : IoWaiter {
  public:
-  struct Parts {
-    Tracer& tracer;
-    ThreadTable& threads;
-    IoWaits& waits;
-    Descriptors& descriptors;
+  struct Parts : IoParts {
     Streams& streams;
     Files& files;
     Machine& machine;
@@ -23,6 +19,7 @@ class Transfers final : IoWaiter {
     FileWatches& watches;
     Timers& timers;
   };
+
   explicit Transfers(const Parts& parts) : parts_(parts) {}
 
   // System calls.

@@ -17,13 +17,10 @@ namespace pawl::sim::external {
 
 class AsyncIo final : IoWaiter {
  public:
-  struct Parts {
-    Tracer& tracer;
-    ThreadTable& threads;
-    IoWaits& waits;
-    Descriptors& descriptors;
+  struct Parts : IoParts {
     Files& files;
   };
+
   explicit AsyncIo(const Parts& parts) : parts_(parts) {}
 
   // System calls.

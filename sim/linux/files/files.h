@@ -21,15 +21,12 @@ struct FileSync {
 
 class Files {
  public:
-  struct Parts {
+  struct Parts : IoParts {
     ProcessDisk& disk;
-    Tracer& tracer;
-    ThreadTable& threads;
-    const VirtualClock& clock;
-    Descriptors& descriptors;
     Paths& paths;
     MappedWrites& mapped_writes;
   };
+
   explicit Files(const Parts& parts) : parts_(parts) {}
 
   /// The thread is at a write to this data file.

@@ -12,6 +12,9 @@
 namespace pawl::sim::external {
 namespace {
 
+template <auto method>
+constexpr CallHandler kWithSegment = handler_with<&SharedSegments::named_segment, method>;
+
 CallSelector advice(std::string_view name, std::uint32_t value) { return {"madvise", name, {{2, value}}}; }
 
 CallSelector segment_command(std::string_view name, std::uint32_t value) {
@@ -42,13 +45,13 @@ CallSection memory_rows() {
 
           simulated({"shmget"}, handler<&SharedSegments::get>, "shared_segments",
                     "A segment belongs to the host. It survives a kill, and is lost at a power cut."),
-          simulated({"shmat"}, handler<&SharedSegments::attach>, "shared_segments", "Maps the segment."),
+          simulated({"shmat"}, kWithSegment<&SharedSegments::attach>, "shared_segments", "Maps the segment."),
           simulated({"shmdt"}, handler<&SharedSegments::detach>, "shared_segments", "Unmaps the segment."),
-          simulated(segment_command("IPC_STAT", IPC_STAT), handler<&SharedSegments::report>,
+          simulated(segment_command("IPC_STAT", IPC_STAT), kWithSegment<&SharedSegments::report>,
                     "shared_segments", "Counts the attachments of the same command. The times are 0."),
-          simulated(segment_command("IPC_SET", IPC_SET), handler<&SharedSegments::set_mode>,
+          simulated(segment_command("IPC_SET", IPC_SET), kWithSegment<&SharedSegments::set_mode>,
                     "shared_segments", "Sets the mode."),
-          simulated(segment_command("IPC_RMID", IPC_RMID), handler<&SharedSegments::remove>,
+          simulated(segment_command("IPC_RMID", IPC_RMID), kWithSegment<&SharedSegments::remove>,
                     "shared_segments", "The segment stays while it is attached."),
           refused({"shmctl"}, EINVAL, "Only tools list or lock segments."),
           simulated({"semget"}, handler<&Semaphores::get>, "semaphore_values", "As `shmget`."),

@@ -55,7 +55,6 @@ void SharedSegments::get(Thread& thread) {
   thread.answer(ipc_.last_id);
 }
 
-/// The segment of the call's first argument. Answers the call if there is none.
 SharedSegment* SharedSegments::named_segment(Thread& thread) {
   free_removed();
   if (const auto found = ipc_.segments.find(thread.int_argument(0)); found != ipc_.segments.end())
@@ -64,20 +63,18 @@ SharedSegment* SharedSegments::named_segment(Thread& thread) {
   return nullptr;
 }
 
-void SharedSegments::attach(Thread& thread) {
-  const SharedSegment* const segment = named_segment(thread);
-  if (segment == nullptr) return;
+void SharedSegments::attach(Thread& thread, const SharedSegment& segment) {
   const int flags = thread.int_argument(2);
   const std::uint64_t address =
       thread.argument(1) & ((flags & SHM_RND) != 0 ? -kSegmentAlignment : UINT64_MAX);
   const int protection =
       PROT_READ | ((flags & SHM_RDONLY) != 0 ? 0 : PROT_WRITE) | ((flags & SHM_EXEC) != 0 ? PROT_EXEC : 0);
   const int placement = address == 0 ? 0 : (flags & SHM_REMAP) != 0 ? MAP_FIXED : MAP_FIXED_NOREPLACE;
-  const std::int64_t file = tracer_.open_own_file(thread, segment->file.get(), O_RDWR);
+  const std::int64_t file = tracer_.open_own_file(thread, segment.file.get(), O_RDWR);
   if (file < 0) return thread.answer(file);
   const std::int64_t result = tracer_.inject(
       thread, SYS_mmap,
-      {address, segment->size, static_cast<std::uint64_t>(protection),
+      {address, segment.size, static_cast<std::uint64_t>(protection),
        static_cast<std::uint64_t>(MAP_SHARED | placement), static_cast<std::uint64_t>(file), 0});
   tracer_.inject(thread, SYS_close, {static_cast<std::uint64_t>(file)});
   thread.answer(result == -EEXIST ? -EINVAL : result);
@@ -94,29 +91,23 @@ void SharedSegments::detach(Thread& thread) {
   thread.answer(-EINVAL);
 }
 
-void SharedSegments::report(Thread& thread) {
-  const SharedSegment* const segment = named_segment(thread);
-  if (segment == nullptr) return;
+void SharedSegments::report(Thread& thread, const SharedSegment& segment) {
   shmid_ds status{};
-  status.shm_perm = ipc_permissions(segment->key, segment->mode | (segment->is_removed ? SHM_DEST : 0));
-  status.shm_segsz = segment->size;
-  status.shm_cpid = segment->creator_id;
-  status.shm_nattch = attachment_count(*segment);
+  status.shm_perm = ipc_permissions(segment.key, segment.mode | (segment.is_removed ? SHM_DEST : 0));
+  status.shm_segsz = segment.size;
+  status.shm_cpid = segment.creator_id;
+  status.shm_nattch = attachment_count(segment);
   thread.answer(thread.write(thread.argument(2), &status, sizeof status) ? 0 : -EFAULT);
 }
 
-void SharedSegments::set_mode(Thread& thread) {
-  SharedSegment* const segment = named_segment(thread);
-  if (segment == nullptr) return;
-  segment->mode = static_cast<int>(thread.load<ipc_perm>(thread.argument(2)).mode & ACCESSPERMS);
+void SharedSegments::set_mode(Thread& thread, SharedSegment& segment) {
+  segment.mode = static_cast<int>(thread.load<ipc_perm>(thread.argument(2)).mode & ACCESSPERMS);
   thread.answer(0);
 }
 
-void SharedSegments::remove(Thread& thread) {
-  SharedSegment* const segment = named_segment(thread);
-  if (segment == nullptr) return;
-  segment->key = IPC_PRIVATE;
-  segment->is_removed = true;
+void SharedSegments::remove(Thread& thread, SharedSegment& segment) {
+  segment.key = IPC_PRIVATE;
+  segment.is_removed = true;
   free_removed();
   thread.answer(0);
 }

@@ -15,16 +15,18 @@ class SharedSegments {
   SharedSegments(HostIpc& ipc, Tracer& tracer, ThreadTable& threads)
       : ipc_(ipc), tracer_(tracer), threads_(threads) {}
 
+  /// The segment of the call's first argument. Answers the call if there is none.
+  SharedSegment* named_segment(Thread& thread);
+
   // System calls.
   void get(Thread& thread);
-  void attach(Thread& thread);
+  void attach(Thread& thread, const SharedSegment& segment);
   void detach(Thread& thread);
-  void report(Thread& thread);
-  void set_mode(Thread& thread);
-  void remove(Thread& thread);
+  void report(Thread& thread, const SharedSegment& segment);
+  void set_mode(Thread& thread, SharedSegment& segment);
+  void remove(Thread& thread, SharedSegment& segment);
 
  private:
-  SharedSegment* named_segment(Thread& thread);
   std::uint64_t attachment_count(const SharedSegment& segment);
   void free_removed();
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "sim/linux/descriptors/descriptors.h"
-#include "sim/linux/descriptors/io_waits.h"
 
 namespace pawl::sim::external {
 
@@ -14,16 +13,7 @@ struct Socket;
 
 class Datagrams final : IoWaiter {
  public:
-  struct Parts {
-    Tracer& tracer;
-    ThreadTable& threads;
-    VirtualClock& clock;
-    IoWaits& waits;
-    Descriptors& descriptors;
-    /// Not null if there is such a socket.
-    const NetworkedHost* host;
-  };
-  explicit Datagrams(const Parts& parts) : parts_(parts) {}
+  explicit Datagrams(const IoParts& parts) : parts_(parts) {}
 
   /// The thread is at any call that reads or writes this socket, also recvmmsg or sendmmsg.
   void read(Thread& thread, const OpenFile& file);
@@ -44,7 +34,7 @@ class Datagrams final : IoWaiter {
   void take_first(Thread& thread, Socket& socket);
   std::int64_t send(Thread& thread, Socket& socket, const Slot& slot);
 
-  Parts parts_;
+  IoParts parts_;
 };
 
 }  // namespace pawl::sim::external

@@ -17,16 +17,13 @@ namespace pawl::sim::external {
 
 class LocalSockets final : IoWaiter {
  public:
-  struct Parts {
+  struct Parts : IoParts {
     HostIpc& ipc;
     ProcessDisk& disk;
-    Tracer& tracer;
-    ThreadTable& threads;
-    IoWaits& waits;
-    Descriptors& descriptors;
     Paths& paths;
     FileNames& names;
   };
+
   explicit LocalSockets(const Parts& parts) : parts_(parts) {}
 
   // System calls on a Kind::Channel.

@@ -16,6 +16,9 @@
 namespace pawl::sim::external {
 namespace {
 
+template <auto method>
+constexpr CallHandler kWithSocket = handler_with<&Sockets::socket_file, method>;
+
 /// The handler of an option that has this value until the program sets it.
 template <int initial, std::size_t size = sizeof(int)>
 void stored_option(Kernel& kernel, Thread& thread) {
@@ -188,14 +191,14 @@ CallSection socket_rows() {
           simulated({"socket"}, handler<&Sockets::create>, "addresses",
                     "A host has TCP and UDP over IPv4 and IPv6, `AF_UNIX`, and netlink's lists of "
                     "interfaces, addresses and routes. A node has no sockets."),
-          simulated({"bind"}, handler<&Sockets::bind>, "addresses local_streams",
+          simulated({"bind"}, kWithSocket<&Sockets::bind>, "addresses local_streams",
                     "The names of `AF_UNIX` sockets belong to the host."),
-          simulated({"listen"}, handler<&Sockets::listen>, "addresses", "The backlog is at most 4,096."),
-          simulated({"connect"}, handler<&Sockets::connect>, "addresses local_streams",
+          simulated({"listen"}, kWithSocket<&Sockets::listen>, "addresses", "The backlog is at most 4,096."),
+          simulated({"connect"}, kWithSocket<&Sockets::connect>, "addresses local_streams",
                     "Reaches only simulated hosts, and waits in simulated time."),
-          simulated({"accept accept4"}, handler<&Sockets::accept>, "addresses old_accept",
+          simulated({"accept accept4"}, kWithSocket<&Sockets::accept>, "addresses old_accept",
                     "Waits in simulated time."),
-          simulated({"getsockname getpeername"}, handler<&Sockets::report_name>, "addresses",
+          simulated({"getsockname getpeername"}, kWithSocket<&Sockets::report_name>, "addresses",
                     "Simulated addresses.")
               .on_hosts(),
           simulated({"sendmmsg recvmmsg"}, handler<&Sockets::transfer_many>, "many_datagrams",

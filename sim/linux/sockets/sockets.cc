@@ -121,7 +121,6 @@ std::int64_t Sockets::make_stand_in(Thread& thread, Socket& socket, int flags) {
   return result;
 }
 
-/// The Kind::Socket or Kind::Channel of the call's first argument. Otherwise the call is dealt with.
 std::optional<OpenFile> Sockets::socket_file(Thread& thread) {
   if (parts_.host == nullptr) {
     refuse(thread);
@@ -133,33 +132,27 @@ std::optional<OpenFile> Sockets::socket_file(Thread& thread) {
                                                                                      : std::nullopt;
 }
 
-void Sockets::bind(Thread& thread) {
-  const std::optional<OpenFile> file = socket_file(thread);
-  if (!file) return;
-  if (file->kind == OpenFile::Kind::Channel) return parts_.local->bind(thread);
-  Socket& socket = network().at(file->number);
+void Sockets::bind(Thread& thread, const OpenFile& file) {
+  if (file.kind == OpenFile::Kind::Channel) return parts_.local->bind(thread);
+  Socket& socket = network().at(file.number);
   // The interfaces never change, so there is nothing to tell a subscriber.
   if (socket.family == AF_NETLINK) return thread.answer(0);
   const auto address = load_address(thread, socket, thread.argument(1), thread.int_argument(2));
   thread.answer(address ? network().bind(socket, *address) : address.error());
 }
 
-void Sockets::listen(Thread& thread) {
-  const std::optional<OpenFile> file = socket_file(thread);
-  if (!file) return;
-  if (file->kind == OpenFile::Kind::Channel) return parts_.local->listen(thread);
-  Socket& socket = network().at(file->number);
+void Sockets::listen(Thread& thread, const OpenFile& file) {
+  if (file.kind == OpenFile::Kind::Channel) return parts_.local->listen(thread);
+  Socket& socket = network().at(file.number);
   thread.answer(socket.role == Socket::Role::Datagram ? -EOPNOTSUPP
                                                       : network().listen(socket, thread.int_argument(1)));
 }
 
-void Sockets::connect(Thread& thread) {
-  const std::optional<OpenFile> file = socket_file(thread);
-  if (!file) return;
-  if (file->kind == OpenFile::Kind::Channel)
-    return parts_.local->wait(thread, may_wait(thread, *file) ? channel_timeout(thread, SO_SNDTIMEO) : 0);
-  Socket& socket = network().at(file->number);
-  socket.role == Socket::Role::Datagram ? connect_datagrams(thread, socket) : connect_stream(thread, *file);
+void Sockets::connect(Thread& thread, const OpenFile& file) {
+  if (file.kind == OpenFile::Kind::Channel)
+    return parts_.local->wait(thread, may_wait(thread, file) ? channel_timeout(thread, SO_SNDTIMEO) : 0);
+  Socket& socket = network().at(file.number);
+  socket.role == Socket::Role::Datagram ? connect_datagrams(thread, socket) : connect_stream(thread, file);
 }
 
 void Sockets::connect_datagrams(Thread& thread, Socket& socket) {
@@ -174,20 +167,16 @@ void Sockets::connect_datagrams(Thread& thread, Socket& socket) {
   thread.answer(result);
 }
 
-void Sockets::accept(Thread& thread) {
-  const std::optional<OpenFile> file = socket_file(thread);
-  if (!file) return;
-  if (file->kind == OpenFile::Kind::Channel)
-    return parts_.local->wait(thread, may_wait(thread, *file) ? channel_timeout(thread, SO_RCVTIMEO) : 0);
-  if (network().at(file->number).role == Socket::Role::Datagram) return thread.answer(-EOPNOTSUPP);
-  wait(thread, *file, SO_RCVTIMEO);
+void Sockets::accept(Thread& thread, const OpenFile& file) {
+  if (file.kind == OpenFile::Kind::Channel)
+    return parts_.local->wait(thread, may_wait(thread, file) ? channel_timeout(thread, SO_RCVTIMEO) : 0);
+  if (network().at(file.number).role == Socket::Role::Datagram) return thread.answer(-EOPNOTSUPP);
+  wait(thread, file, SO_RCVTIMEO);
 }
 
-void Sockets::report_name(Thread& thread) {
-  const std::optional<OpenFile> file = socket_file(thread);
-  if (!file) return;
-  if (file->kind == OpenFile::Kind::Channel) return parts_.local->report_name(thread);
-  const Socket& socket = network().at(file->number);
+void Sockets::report_name(Thread& thread, const OpenFile& file) {
+  if (file.kind == OpenFile::Kind::Channel) return parts_.local->report_name(thread);
+  const Socket& socket = network().at(file.number);
   const bool is_connected = socket.role == Socket::Role::Datagram
                                 ? socket.remote.port != 0
                                 : socket.connection && !socket.is_connecting;

@@ -5,7 +5,6 @@
 #include <cstdint>
 
 #include "sim/linux/descriptors/descriptors.h"
-#include "sim/linux/descriptors/io_waits.h"
 #include "sim/linux/site_call.h"
 #include "sim/linux/sockets/datagrams.h"
 #include "sim/linux/sockets/local_sockets.h"
@@ -16,30 +15,28 @@ struct Socket;
 
 class Sockets final : IoWaiter {
  public:
-  struct Parts {
-    Tracer& tracer;
-    ThreadTable& threads;
-    VirtualClock& clock;
-    IoWaits& waits;
-    Descriptors& descriptors;
+  struct Parts : IoParts {
     const Streams& streams;
     Datagrams& datagrams;
-    /// Both are null, or neither is.
-    const NetworkedHost* host;
+    /// It is null exactly if `host` is.
     LocalSockets* local;
   };
+
   explicit Sockets(const Parts& parts) : parts_(parts) {}
 
   LocalSockets* local() const { return parts_.local; }
 
+  /// The Kind::Socket or Kind::Channel of the call's first argument. Otherwise the call is dealt with.
+  std::optional<OpenFile> socket_file(Thread& thread);
+
   // System calls.
   void create(Thread& thread);
-  void bind(Thread& thread);
-  void listen(Thread& thread);
-  void connect(Thread& thread);
-  void accept(Thread& thread);
+  void bind(Thread& thread, const OpenFile& file);
+  void listen(Thread& thread, const OpenFile& file);
+  void connect(Thread& thread, const OpenFile& file);
+  void accept(Thread& thread, const OpenFile& file);
   /// getsockname and getpeername.
-  void report_name(Thread& thread);
+  void report_name(Thread& thread, const OpenFile& file);
   /// sendmmsg and recvmmsg.
   void transfer_many(Thread& thread);
   /// The ioctl FIONREAD.
@@ -67,7 +64,6 @@ class Sockets final : IoWaiter {
  private:
   HostNetwork& network() const { return parts_.host->network; }
   std::int64_t make_stand_in(Thread& thread, Socket& socket, int flags);
-  std::optional<OpenFile> socket_file(Thread& thread);
   void connect_stream(Thread& thread, const OpenFile& file);
   void connect_datagrams(Thread& thread, Socket& socket);
   void wait(Thread& thread, const OpenFile& file, int timeout_option);
