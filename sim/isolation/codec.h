@@ -1,6 +1,6 @@
 #pragma once
 // The byte form of what passes between the simulator and its workers. Both are the same executable, so plain
-// structs are copied as they are. Internal.
+// structs are copied as they are.
 
 #include <cstring>
 #include <stdexcept>
@@ -133,6 +133,8 @@ class Decoder {
       for (auto count = next<std::size_t>(); count > 0; --count) read(value[next<typename T::key_type>()]);
     } else if constexpr (std::is_trivially_copyable_v<T>) {
       std::memcpy(static_cast<void*>(&value), take(sizeof value).data(), sizeof value);
+    } else if constexpr (requires { typename T::key_type; }) {
+      for (auto count = next<std::size_t>(); count > 0; --count) value.insert(next<typename T::key_type>());
     } else {
       for (auto count = next<std::size_t>(); count > 0; --count) read(value.emplace_back());
     }

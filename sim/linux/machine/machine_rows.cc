@@ -9,11 +9,6 @@
 namespace pawl::sim::external {
 namespace {
 
-template <void (*handle)(Thread&)>
-void user_handler(Kernel&, Thread& thread) {
-  handle(thread);
-}
-
 constexpr std::string_view kReadBack =
     "A thread reads back what it has set, but the seed decides which thread runs.";
 
@@ -33,19 +28,18 @@ CallSection machine_rows() {
           refused({"sethostname setdomainname mount umount2 reboot"}, EPERM,
                   "As for a user other than root."),
 
-          simulated({"getuid geteuid getgid getegid"}, user_handler<get_user_id>, "user",
+          simulated({"getuid geteuid getgid getegid"}, get_user_id, "user",
                     "The user and group are `pawl`, with ID 1000, or those of the image.")
               .on_hosts(),
-          simulated({"getresuid getresgid"}, user_handler<get_user_ids>, "user", "As `getuid`.").on_hosts(),
-          simulated({"getgroups"}, user_handler<get_more_groups>, "user",
-                    "Only the user of an image has further groups.")
+          simulated({"getresuid getresgid"}, get_user_ids, "user", "As `getuid`.").on_hosts(),
+          simulated({"getgroups"}, get_more_groups, "user", "Only the user of an image has further groups.")
               .on_hosts(),
           simulated({"setuid setgid setreuid setregid setresuid setresgid setgroups setfsuid setfsgid"},
-                    user_handler<set_user_ids>, "changing_the_user",
+                    set_user_ids, "changing_the_user",
                     "In an image, the process sees its new IDs. Elsewhere the call succeeds and does "
                     "nothing, so a server "
                     "that is configured to give up root's rights still starts."),
-          simulated({"capget"}, user_handler<get_capabilities>, "no_capabilities",
+          simulated({"capget"}, get_capabilities, "no_capabilities",
                     "Root in an image sees the capabilities that Docker grants. Other programs have none."),
           ignored({"capset"}, "no_capabilities", "Capabilities decide nothing."),
 

@@ -37,14 +37,14 @@ void set_more_groups(Thread& thread) {
 
 }  // namespace
 
-void get_user_id(Thread& thread) {
+void get_user_id(Kernel&, Thread& thread) {
   const Credentials& user = thread.group->user;
   const bool is_of_user = thread.call() == SYS_getuid || thread.call() == SYS_geteuid;
   const bool is_real = thread.call() == SYS_getuid || thread.call() == SYS_getgid;
   thread.answer((is_of_user ? user.users : user.groups)[is_real ? 0 : 1]);
 }
 
-void get_user_ids(Thread& thread) {
+void get_user_ids(Kernel&, Thread& thread) {
   const Credentials& user = thread.group->user;
   int index = 0;
   for (const std::uint32_t id : thread.call() == SYS_getresuid ? user.users : user.groups)
@@ -52,7 +52,7 @@ void get_user_ids(Thread& thread) {
   thread.answer(0);
 }
 
-void get_more_groups(Thread& thread) {
+void get_more_groups(Kernel&, Thread& thread) {
   const std::vector<std::uint32_t>& groups = thread.group->user.more_groups;
   const int room = thread.int_argument(0);
   if (room != 0 && room < std::ssize(groups)) return thread.answer(-EINVAL);
@@ -64,7 +64,7 @@ void get_more_groups(Thread& thread) {
 
 /// The threads of a process share their IDs here. So the C library's repetition of a call in each thread
 /// changes nothing more.
-void set_user_ids(Thread& thread) {
+void set_user_ids(Kernel&, Thread& thread) {
   if (thread.group->container == nullptr) return thread.answer(0);
   Credentials& user = thread.group->user;
   const std::int64_t call = thread.call();
@@ -93,7 +93,7 @@ std::uint64_t capabilities_of(const Group& process) {
   return process.user.effective().user == 0 ? possible_capabilities(process) : 0;
 }
 
-void get_capabilities(Thread& thread) {
+void get_capabilities(Kernel&, Thread& thread) {
   const auto version = thread.load<std::uint32_t>(thread.argument(0));
   const auto own = static_cast<std::uint32_t>(capabilities_of(*thread.group));
   const __user_cap_data_struct first{.effective = own, .permitted = own, .inheritable = 0};

@@ -5,17 +5,19 @@
 
 namespace pawl::sim::external {
 
+struct Kernel;
+
 /// getuid, geteuid, getgid and getegid.
-void get_user_id(Thread& thread);
+void get_user_id(Kernel&, Thread& thread);
 /// getresuid and getresgid.
-void get_user_ids(Thread& thread);
-void get_more_groups(Thread& thread);
+void get_user_ids(Kernel&, Thread& thread);
+void get_more_groups(Kernel&, Thread& thread);
 /// All calls from setuid to setfsgid.
-void set_user_ids(Thread& thread);
+void set_user_ids(Kernel&, Thread& thread);
 
 /// A mask of the capabilities that the process could have, and of those that it has.
 std::uint64_t possible_capabilities(const Group& process);
 std::uint64_t capabilities_of(const Group& process);
-void get_capabilities(Thread& thread);
+void get_capabilities(Kernel&, Thread& thread);
 
 }  // namespace pawl::sim::external
