@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <cstdio>
-#include <memory>
 #include <utility>
 
 #include "sim/cli/complain.h"

@@ -4,13 +4,10 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <limits>
-#include <memory>
 #include <system_error>
 #include <type_traits>
-#include <utility>
 
 #include "checker/cli/decimal_options.h"
 #include "core/base/overloaded.h"

@@ -4,10 +4,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
-#include <algorithm>
-#include <array>
 #include <cerrno>
-#include <cstring>
 
 namespace pawl::sim::external {
 namespace {

@@ -1,7 +1,6 @@
 #include "sim/linux/files/disk_calls.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 

@@ -1,7 +1,6 @@
 #include "sim/linux/holds/address_space.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

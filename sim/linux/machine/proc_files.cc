@@ -10,7 +10,6 @@
 #include "sim/linux/machine/resource_limits.h"
 #include "sim/linux/machine/user_ids.h"
 #include "sim/linux/memory/memory_map.h"
-#include "sim/linux/net/host_network.h"
 #include "sim/linux/sockets/interfaces.h"
 #include "sim/linux/sockets/socket_tables.h"
 #include "sim/linux/time/cpu_clocks.h"

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <climits>
-#include <cstring>
 
 #include "sim/linux/sockets/interfaces.h"
 #include "sim/linux/sockets/socket_addresses.h"

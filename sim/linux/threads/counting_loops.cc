@@ -2,8 +2,6 @@
 
 #include <sys/syscall.h>
 
-#include <algorithm>
-
 #include "sim/linux/code/code_file.h"
 #include "sim/linux/memory/memory_map.h"
 #include "sim/linux/threads/spin_loops.h"

@@ -9,10 +9,8 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <cstring>
 #include <ranges>
 #include <set>
-#include <span>
 
 #include "sim/linux/code/decoder.h"
 #include "sim/linux/threads/counting_loops.h"

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <sys/syscall.h>
 
-#include <bit>
 #include <cerrno>
 #include <charconv>
 #include <cstring>

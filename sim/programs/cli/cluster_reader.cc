@@ -6,11 +6,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <span>
 
 #include "checker/check.h"
-#include "sim/linux/host_ipc.h"
 #include "sim/oracle/history_check.h"
 #include "sim/programs/cli/command.h"
 #include "sim/programs/cli/compose_servers.h"

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <sstream>
 
 #include "sim/base/strings.h"
 #include "sim/programs/cli/start_time.h"

@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <map>
 #include <memory>
-#include <sstream>
 #include <system_error>
 #include <tuple>
 #include <utility>
@@ -18,7 +17,6 @@
 #include "sim/cli/complain.h"
 #include "sim/linux/base/cannot_simulate.h"
 #include "sim/linux/base/text.h"
-#include "sim/linux/process.h"
 #include "sim/programs/base/embedded_files.h"
 #include "sim/programs/cli/cluster_reader.h"
 #include "sim/programs/cli/compose_scenario.h"

@@ -10,7 +10,6 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 #include "sim/base/strings.h"
 #include "sim/programs/cli/command.h"

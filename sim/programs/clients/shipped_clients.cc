@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <sstream>
 
 #include "sim/base/strings.h"
 #include "sim/linux/base/cannot_simulate.h"

@@ -8,10 +8,7 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <functional>
-#include <set>
-#include <sstream>
 
 #include "sim/base/subprocess.h"
 #include "sim/base/user_files.h"

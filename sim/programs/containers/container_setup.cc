@@ -4,10 +4,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <filesystem>
-#include <map>
 
 #include "sim/base/strings.h"
 #include "sim/linux/base/text.h"

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
-#include <set>
 
 #include "sim/linux/base/text.h"
 #include "sim/programs/containers/image_files.h"

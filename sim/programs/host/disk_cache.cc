@@ -4,7 +4,6 @@
 #include "sim/programs/host/disk_cache.h"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>

@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <ctime>
 #include <filesystem>
-#include <string_view>
 
 #include "core/base/digest.h"
 #include "sim/base/user_files.h"

@@ -4,9 +4,6 @@
 #include <fmt/format.h>
 #include <sys/syscall.h>
 
-#include <charconv>
-
-#include "core/base/digest.h"
 #include "sim/base/strings.h"
 #include "sim/isolation/child_activity.h"
 #include "sim/isolation/isolate.h"

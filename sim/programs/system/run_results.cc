@@ -11,7 +11,6 @@
 #include "sim/cli/moment.h"
 #include "sim/isolation/second_attempt.h"
 #include "sim/oracle/builtin.h"
-#include "sim/programs/host/host_machine.h"
 #include "sim/programs/system/masking.h"
 #include "sim/programs/verdict/verdict.h"
 #include "sim/run/system_calls.h"
