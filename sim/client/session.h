@@ -20,6 +20,8 @@ enum class Reached : std::uint8_t { No, Maybe };
 
 /// Who carries what sessions ask (sim/client/clients.h).
 template <System S>
+class Clients;
+
 class Session {
  public:
   struct Setup {
