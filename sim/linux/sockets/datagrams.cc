@@ -73,17 +73,10 @@ void Datagrams::try_call(Thread& thread) {
   if (!socket.end.is_open()) return thread.answer(0);
   if (socket.datagrams.empty())
     return socket.is_shut_for_reading && may_wait(thread, file) ? thread.answer(0) : void();
-  const std::vector<Slot> slots = slots_of(thread);
-  std::int64_t count = 0;
-  for (const Slot& slot : slots) {
-    if (socket.datagrams.empty() || (count > 0 && socket.datagrams.front().is_refusal)) break;
-    const std::int64_t size = receive(thread, socket, slot);
-    if (!has_many(thread) || (size < 0 && count == 0)) return thread.answer(size);
-    if (size < 0) break;
-    thread.store(slot.header + offsetof(mmsghdr, msg_len), static_cast<unsigned>(size));
-    ++count;
-  }
-  thread.answer(count);
+  transfer_slots(thread, [&](const Slot& slot, bool is_first) -> std::int64_t {
+    if (socket.datagrams.empty() || (!is_first && socket.datagrams.front().is_refusal)) return -EAGAIN;
+    return receive(thread, socket, slot);
+  });
 }
 
 std::int64_t Datagrams::receive(Thread& thread, Socket& socket, const Slot& slot) {
@@ -119,9 +112,14 @@ void Datagrams::write(Thread& thread, Socket& socket) {
   // Time must pass, or a loop of sends would never end its step.
   parts_.clock.advance_to(parts_.clock.now() + kClockReadCost);
   parts_.threads.note_io();
+  transfer_slots(thread, [&](const Slot& slot, bool) { return send(thread, socket, slot); });
+}
+
+/// Answers the call. An error ends it, but shows only if it is that of the first slot.
+void Datagrams::transfer_slots(Thread& thread, const auto& transfer) {
   std::int64_t count = 0;
   for (const Slot& slot : slots_of(thread)) {
-    const std::int64_t size = send(thread, socket, slot);
+    const std::int64_t size = transfer(slot, count == 0);
     if (!has_many(thread) || (size < 0 && count == 0)) return thread.answer(size);
     if (size < 0) break;
     thread.store(slot.header + offsetof(mmsghdr, msg_len), static_cast<unsigned>(size));

@@ -28,6 +28,7 @@ class Datagrams final : IoWaiter {
   };
 
   static std::vector<Slot> slots_of(const Thread& thread);
+  static void transfer_slots(Thread& thread, const auto& transfer);
   void try_call(Thread& thread) override;
   std::optional<std::vector<pollfd>> awaited(Thread& thread) override;
   std::int64_t receive(Thread& thread, Socket& socket, const Slot& slot);

@@ -48,8 +48,9 @@ CallSelector socket_option(std::string_view name, std::uint32_t level, std::uint
   return {"getsockopt setsockopt", name, {{1, level}, {2, number}}};
 }
 
-CallRow option_row(CallSelector selector, CallHandler handler, std::string_view reason) {
-  return simulated(std::move(selector), handler, "stored_options", reason).on_hosts();
+CallRow option_row(std::string_view name, std::uint32_t level, std::uint32_t number, CallHandler handler,
+                   std::string_view reason) {
+  return simulated(socket_option(name, level, number), handler, "stored_options", reason).on_hosts();
 }
 
 CallRow report_row(std::string_view name, std::uint32_t number) {
@@ -70,34 +71,30 @@ std::vector<CallRow> general_option_rows() {
       report_row("SO_ACCEPTCONN", SO_ACCEPTCONN),
       simulated({"getsockopt", "SO_PEERCRED", {{1, SOL_SOCKET}, {2, SO_PEERCRED}}},
                 handler<&Sockets::report_peer>, "reported_options", "Gives the simulated IDs."),
-      option_row(socket_option("SO_REUSEADDR", SOL_SOCKET, SO_REUSEADDR), stored_option<0>,
+      option_row("SO_REUSEADDR", SOL_SOCKET, SO_REUSEADDR, stored_option<0>,
                  "Lets sockets that do not listen share an address. There is no TIME_WAIT."),
-      option_row(socket_option("SO_REUSEPORT", SOL_SOCKET, SO_REUSEPORT), stored_option<0>,
+      option_row("SO_REUSEPORT", SOL_SOCKET, SO_REUSEPORT, stored_option<0>,
                  "The seed decides which listener gets a connection."),
-      option_row(socket_option("SO_KEEPALIVE", SOL_SOCKET, SO_KEEPALIVE), stored_option<0>,
-                 "Probes an idle peer."),
+      option_row("SO_KEEPALIVE", SOL_SOCKET, SO_KEEPALIVE, stored_option<0>, "Probes an idle peer."),
       option_row(
-          socket_option("SO_LINGER", SOL_SOCKET, SO_LINGER), stored_option<0, sizeof(linger)>,
+          "SO_LINGER", SOL_SOCKET, SO_LINGER, stored_option<0, sizeof(linger)>,
           "With 0 s, close resets the connection. Otherwise it returns at once and the bytes are still "
           "sent, as after Linux's timeout."),
       simulated(socket_option("SO_RCVTIMEO", SOL_SOCKET, SO_RCVTIMEO), timeout_option, "stored_options",
                 kTimesOut),
       simulated(socket_option("SO_SNDTIMEO", SOL_SOCKET, SO_SNDTIMEO), timeout_option, "stored_options",
                 kTimesOut),
-      option_row(socket_option("SO_SNDBUF", SOL_SOCKET, SO_SNDBUF), stored_option<2 * kStandInBufferSize>,
-                 kFixedBuffers),
-      option_row(socket_option("SO_RCVBUF", SOL_SOCKET, SO_RCVBUF), stored_option<2 * kStandInBufferSize>,
-                 kFixedBuffers),
-      option_row(socket_option("SO_RCVLOWAT", SOL_SOCKET, SO_RCVLOWAT), stored_option<1>,
-                 "A value above 1 is refused."),
-      option_row(socket_option("SO_BROADCAST", SOL_SOCKET, SO_BROADCAST), stored_option<0>,
+      option_row("SO_SNDBUF", SOL_SOCKET, SO_SNDBUF, stored_option<2 * kStandInBufferSize>, kFixedBuffers),
+      option_row("SO_RCVBUF", SOL_SOCKET, SO_RCVBUF, stored_option<2 * kStandInBufferSize>, kFixedBuffers),
+      option_row("SO_RCVLOWAT", SOL_SOCKET, SO_RCVLOWAT, stored_option<1>, "A value above 1 is refused."),
+      option_row("SO_BROADCAST", SOL_SOCKET, SO_BROADCAST, stored_option<0>,
                  "Only stored. There is no broadcast address."),
       simulated(socket_option("SO_PASSCRED", SOL_SOCKET, SO_PASSCRED), stored_option<0>, "credentials",
                 "An `AF_UNIX` socket gets the simulated IDs of its senders.")
           .on_hosts(),
-      option_row(socket_option("SO_OOBINLINE", SOL_SOCKET, SO_OOBINLINE), stored_option<0>,
+      option_row("SO_OOBINLINE", SOL_SOCKET, SO_OOBINLINE, stored_option<0>,
                  "Only stored. Nobody can send urgent data."),
-      option_row(socket_option("SO_PRIORITY", SOL_SOCKET, SO_PRIORITY), stored_option<0>,
+      option_row("SO_PRIORITY", SOL_SOCKET, SO_PRIORITY, stored_option<0>,
                  "Only stored. The network has no queues."),
   };
 }
@@ -107,23 +104,21 @@ std::vector<CallRow> tcp_option_rows() {
       "Only stored. It changes when bytes leave, which no program can rely on.";
   constexpr const char* kKeepalive = "Applies with SO_KEEPALIVE.";
   return {
-      option_row(socket_option("IP_TOS", IPPROTO_IP, IP_TOS), stored_option<0>,
-                 "Only stored. The network has no queues."),
-      option_row(socket_option("IP_BIND_ADDRESS_NO_PORT", IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT),
-                 stored_option<0>, "Only stored. It saves ports, which do not run out."),
-      option_row(socket_option("TCP_NODELAY", IPPROTO_TCP, TCP_NODELAY), stored_option<0>, kOnlyTiming),
-      option_row(socket_option("TCP_CORK", IPPROTO_TCP, TCP_CORK), stored_option<0>, kOnlyTiming),
-      option_row(socket_option("TCP_QUICKACK", IPPROTO_TCP, TCP_QUICKACK), stored_option<1>, kOnlyTiming),
-      option_row(socket_option("TCP_NOTSENT_LOWAT", IPPROTO_TCP, TCP_NOTSENT_LOWAT), stored_option<0>,
-                 kOnlyTiming),
-      option_row(socket_option("TCP_DEFER_ACCEPT", IPPROTO_TCP, TCP_DEFER_ACCEPT), stored_option<0>,
+      option_row("IP_TOS", IPPROTO_IP, IP_TOS, stored_option<0>, "Only stored. The network has no queues."),
+      option_row("IP_BIND_ADDRESS_NO_PORT", IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, stored_option<0>,
+                 "Only stored. It saves ports, which do not run out."),
+      option_row("TCP_NODELAY", IPPROTO_TCP, TCP_NODELAY, stored_option<0>, kOnlyTiming),
+      option_row("TCP_CORK", IPPROTO_TCP, TCP_CORK, stored_option<0>, kOnlyTiming),
+      option_row("TCP_QUICKACK", IPPROTO_TCP, TCP_QUICKACK, stored_option<1>, kOnlyTiming),
+      option_row("TCP_NOTSENT_LOWAT", IPPROTO_TCP, TCP_NOTSENT_LOWAT, stored_option<0>, kOnlyTiming),
+      option_row("TCP_DEFER_ACCEPT", IPPROTO_TCP, TCP_DEFER_ACCEPT, stored_option<0>,
                  "Only stored. Linux too hands over connections that have sent nothing, after a while."),
-      option_row(socket_option("TCP_MAXSEG", IPPROTO_TCP, TCP_MAXSEG), stored_option<kEthernetSegmentSize>,
+      option_row("TCP_MAXSEG", IPPROTO_TCP, TCP_MAXSEG, stored_option<kEthernetSegmentSize>,
                  "Longer writes of this socket may be split."),
-      option_row(socket_option("TCP_KEEPIDLE", IPPROTO_TCP, TCP_KEEPIDLE), stored_option<7'200>, kKeepalive),
-      option_row(socket_option("TCP_KEEPINTVL", IPPROTO_TCP, TCP_KEEPINTVL), stored_option<75>, kKeepalive),
-      option_row(socket_option("TCP_KEEPCNT", IPPROTO_TCP, TCP_KEEPCNT), stored_option<9>, kKeepalive),
-      option_row(socket_option("TCP_USER_TIMEOUT", IPPROTO_TCP, TCP_USER_TIMEOUT), stored_option<0>,
+      option_row("TCP_KEEPIDLE", IPPROTO_TCP, TCP_KEEPIDLE, stored_option<7'200>, kKeepalive),
+      option_row("TCP_KEEPINTVL", IPPROTO_TCP, TCP_KEEPINTVL, stored_option<75>, kKeepalive),
+      option_row("TCP_KEEPCNT", IPPROTO_TCP, TCP_KEEPCNT, stored_option<9>, kKeepalive),
+      option_row("TCP_USER_TIMEOUT", IPPROTO_TCP, TCP_USER_TIMEOUT, stored_option<0>,
                  "Ends a connection whose handshake, bytes or keepalive probes stay unanswered, or whose "
                  "window stays closed."),
   };

@@ -115,9 +115,9 @@ class LastWriteWinsStore {
   std::array<Replica, 2> replicas_;
 };
 
-class AllServices final : public Services {
+class AllServices {
  public:
-  Message answer(const Message& request, Stream& choices) override {
+  Message operator()(const Message& request, Stream& choices) {
     const Json body = body_of(request);
     Json reply;
     if (request.destination == "lin-kv")
@@ -147,6 +147,6 @@ bool is_service(std::string_view name) {
   return name == "lin-kv" || name == "seq-kv" || name == "lww-kv" || name == "lin-tso";
 }
 
-std::unique_ptr<Services> make_services() { return std::make_unique<AllServices>(); }
+Services make_services() { return AllServices(); }
 
 }  // namespace pawl::sim::external

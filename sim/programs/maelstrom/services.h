@@ -2,7 +2,7 @@
 // Maelstrom's services: the key/value stores lin-kv, seq-kv and lww-kv, and the timestamp oracle lin-tso. How
 // stale the weaker stores are is a choice; by default they are not stale at all.
 
-#include <memory>
+#include <functional>
 #include <string_view>
 
 #include "sim/choice/stream.h"
@@ -12,13 +12,9 @@ namespace pawl::sim::external {
 
 bool is_service(std::string_view name);
 
-class Services {
- public:
-  virtual ~Services() = default;
-  /// The request's destination must be a service.
-  virtual Message answer(const Message& request, Stream& choices) = 0;
-};
+/// Answers a request, whose destination must be a service.
+using Services = std::function<Message(const Message& request, Stream& choices)>;
 
-std::unique_ptr<Services> make_services();
+Services make_services();
 
 }  // namespace pawl::sim::external

@@ -112,7 +112,7 @@ class ServicesRole final : public Role {
   explicit ServicesRole(const Boot& boot) : Role(boot), choices_(boot.choices) {}
 
   void receive(HostId, Traffic traffic, Instant) override {
-    Message answer = services_->answer(std::get<Message>(traffic), choices_);
+    Message answer = services_(std::get<Message>(traffic), choices_);
     route_message(answer, run_.router, step_);
   }
 
@@ -121,7 +121,7 @@ class ServicesRole final : public Role {
   void on_end(Slot, const ProcessOutput&) override {}
 
   Stream& choices_;
-  std::unique_ptr<Services> services_ = make_services();
+  Services services_ = make_services();
 };
 
 }  // namespace
