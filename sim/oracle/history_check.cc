@@ -74,7 +74,6 @@ std::string count_suffix(const checker::Result& result) {
 /// A workload's element 65 travels as 65-LETTERS.
 std::vector<std::string> forms_of_element(std::int64_t number) {
   return {fmt::format("{}-", number), std::to_string(number)};
-};
 }
 
 /// Returns the element that the counterexample is about, if its operations have one.
