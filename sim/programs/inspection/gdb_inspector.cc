@@ -55,9 +55,7 @@ class GdbInspector final : public Inspector, DebuggerHost {
       : Inspector(request), gdb_(std::move(gdb)), listener_(gdb_.scratch) {}
 
   ExitCode inspect(const RunnerSource& runs, RunSettings settings) override {
-    if (!run_tool({"gdb", "--version"})) {
-      return fail_with(kDamaged, "gdb is not installed, or not in PATH");
-    }
+    if (!run_tool({"gdb", "--version"})) return fail_with(kDamaged, "gdb is not installed, or not in PATH");
     const ExitCode code = Inspector::inspect(runs, std::move(settings));
     if (gdb_id_ == 0) return code;
     reap_gdb(0);
