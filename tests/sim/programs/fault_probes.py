@@ -10,6 +10,8 @@ import time
 
 PORT = int(os.environ.get("PROBE_PORT", 7000))
 TICK = 0.1
+# A longer delay than this, in seconds, is logged.
+DELAY = float(os.environ.get("PROBE_DELAY", 0.3))
 
 
 def log(*words):
@@ -26,8 +28,16 @@ def tick(name, work):
         began = time.monotonic()
         work()
         time.sleep(TICK)
-        if time.monotonic() - began > 1:
+        if time.monotonic() - began > max(1, DELAY):
             log("still", name)
+
+
+def connect(host):
+    while True:
+        try:
+            return socket.create_connection((host, PORT))
+        except ConnectionRefusedError:
+            time.sleep(TICK)
 
 
 def peer():
@@ -35,10 +45,11 @@ def peer():
     door, name, links, readers = listen(), os.environ["HOST"], [], {}
     time.sleep(0.3)
     for other in {"n1", "n2", "n3"} - {name}:
-        links += [(number, socket.create_connection((other, PORT))) for number in (1, 2)]
+        links += [(number, connect(other)) for number in (1, 2)]
 
     for _ in links:
         readers[door.accept()[0]] = b""
+    log("is connected")
 
     def send():
         for number, link in links:
@@ -54,7 +65,7 @@ def peer():
             for words in map(bytes.split, lines):
                 if words == [b"ping"]:
                     ready.sendall(b"pong\n")
-                elif time.time() - float(words[2]) > 0.3:
+                elif time.time() - float(words[2]) > DELAY:
                     log("late", words[0].decode(), words[1].decode())
             if not data:
                 del readers[ready]

@@ -26,6 +26,11 @@ def fault(kind, *hosts):
             "every_ms { min: 9000 max: 9000 } }\nspan { faults_ms: 7000 }\n")
 
 
+def late_and_still(lines):
+    """Returns the connections whose lines came late, and the threads that stood still."""
+    return [{(host, *words) for host, what, *words in lines if what == sought} for sought in ("late", "still")]
+
+
 KNOCKER = f'driver {{ command: "exec {PROBE} knocker" files: "fault_probes.py" endless: true }}\n'
 WORKLOAD = f'driver {{ workload: "unique-ids" client: "exec {PROBE} client" files: "fault_probes.py" count: 2 %s }}\n'
 STANDBYS = server("standby", ("n1", "n2"), 'leader { log: "leads" }') + KNOCKER
@@ -50,12 +55,11 @@ class Faults(SimTest):
         self.write(text)
         return self.sim(f"replay s.textproto --seed {seed} --no-evidence")
 
+    def observe(self, kind, *hosts, seed=1):
+        return late_and_still(self.logged(server("peer", SERVERS) + KNOCKER + fault(kind, *hosts), seed))
+
 
 class Partial(Faults):
-    def observe(self, kind, *hosts, seed=1):
-        lines = self.logged(server("peer", SERVERS) + KNOCKER + fault(kind, *hosts), seed)
-        return ({(host, *words) for host, what, *words in lines if what == sought} for sought in ("late", "still"))
-
     def test_a_stopped_process_gets_requests_as_under_sigstop(self):
         with subprocess.Popen([*PYTHON, HERE / "fault_probes.py", "echo"], stdout=subprocess.PIPE, text=True,
                               env={"PROBE_PORT": "0"}) as real:
@@ -83,9 +87,9 @@ class Partial(Faults):
 
     def test_only_the_named_link_suffers(self):
         link = {(*ends, number) for ends in itertools.permutations(("n1", "n2")) for number in "12"}
-        self.assertEqual([link, set()], list(self.observe("CUT_LINK", "n1", "n2")))
+        self.assertEqual([link, set()], self.observe("CUT_LINK", "n1", "n2"))
         # Some seeds draw a bandwidth that suffices.
-        self.assertEqual(link, set().union(*(next(self.observe("SLOW_LINK", "n1", "n2", seed=it)) for it in (1, 2, 3))))
+        self.assertEqual(link, set().union(*(self.observe("SLOW_LINK", "n1", "n2", seed=it)[0] for it in (1, 2, 3))))
 
     def test_some_connections_are_held_while_others_flow(self):
         counts = set()
@@ -96,6 +100,25 @@ class Partial(Faults):
             counts.add(len(late))
         self.assertIn(1, counts)
         self.assertIn(max(counts), range(2, 8))
+
+
+class AsOnLinux(Faults):
+    def test_the_programs_see_the_same(self):
+        unshare = ["unshare", "--map-root-user", "--net", "--mount"]
+        if subprocess.run([*unshare, "ip", "link", "add", "type", "veth"]).returncode != 0:
+            self.skipTest("this system allows no network namespaces")
+
+        def counts(observation):
+            return list(map(len, observation))
+
+        # A seed chooses the connection, the thread and the bandwidth, so one of a few must match.
+        for kind, hosts, view in (("CUT_LINK", ("n1", "n2"), list), ("SLOW_LINK", ("n1", "n2"), list),
+                                  ("HOLD_MESSAGES", ("n1",), counts), ("STOP_THREAD", ("n1",), counts)):
+            with self.subTest(kind):
+                output = subprocess.check_output([*unshare, *PYTHON, HERE / "faults_on_linux.py", kind], text=True)
+                on_linux = late_and_still([line.split() for line in output.splitlines()])
+                self.assertTrue(any(on_linux))
+                self.assertIn(view(on_linux), [view(self.observe(kind, *hosts, seed=seed)) for seed in (1, 2, 3, 4)])
 
 
 class Rules(Faults):
