@@ -16,8 +16,9 @@ class FaultControls {
   virtual ~FaultControls() = default;
 
   /// The host has shown the signal of the rule with this number in the plan. The clause says what it did.
-  /// This has no effect while the rule's last fault is under way, or in the pause after it.
-  virtual void trigger(std::uint32_t rule, HostId host, std::string clause) = 0;
+  /// This has no effect, and returns false, before the world has begun its faults, while the rule's last
+  /// fault is under way, and in the pause after it.
+  virtual bool trigger(std::uint32_t rule, HostId host, std::string clause) = 0;
   /// If the fault with this number stands, it ends after this delay at the latest.
   virtual void end_early(std::uint32_t fault, Range delay_ms) = 0;
   virtual void end_all() = 0;

@@ -79,12 +79,13 @@ void Nemesis::plan_end(std::uint32_t index, Duration after) {
   parts_.queue.plan_in(after, EventKind::FaultEnds, 0, index, actor.awaited_end);
 }
 
-void Nemesis::trigger(std::uint32_t rule, HostId host, std::string clause) {
+bool Nemesis::trigger(std::uint32_t rule, HostId host, std::string clause) {
   Actor& actor = actors_[rule];
-  if (!std::exchange(actor.is_armed, false)) return;
+  if (!std::exchange(actor.is_armed, false)) return false;
   actor.signalled = {.host = host, .is_after_sending = true, .signal = std::move(clause)};
   parts_.queue.plan_in(actor.choices->millis("fault.after_signal", actor.plan->delay_ms, Quiet::Least),
                        EventKind::FaultBegins, 0, rule, kAfterSignal);
+  return true;
 }
 
 void Nemesis::end_early(std::uint32_t fault, Range delay_ms) {

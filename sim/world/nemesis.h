@@ -96,7 +96,7 @@ class Nemesis final : private FaultControls {
     std::size_t occurrence = 0;
   };
 
-  void trigger(std::uint32_t rule, HostId host, std::string clause) override;
+  bool trigger(std::uint32_t rule, HostId host, std::string clause) override;
   void end_early(std::uint32_t fault, Range delay_ms) override;
   void end_all() override;
 

@@ -91,7 +91,8 @@ class FaultScheduler final : public FaultGuide {
   /// A thread of this host has stopped, as PartialFaults::thread_stop() asked.
   void on_thread_stop(std::uint32_t host);
   /// Lets the rule with this number among the world's faults strike. `what` follows the name of the host.
-  void trigger(std::uint32_t rule, std::uint32_t host, const std::string& what);
+  /// Returns false if the rule is not ready to strike.
+  bool trigger(std::uint32_t rule, std::uint32_t host, const std::string& what);
   void end_early(std::uint32_t rule) { controls_->end_early(rule, {}); }
   /// Another server has taken the lead.
   void on_failover();

@@ -37,8 +37,8 @@ void FaultScheduler::follow_signal(std::uint32_t host, std::uint64_t signal, con
       trigger(rule.number, host, what);
 }
 
-void FaultScheduler::trigger(std::uint32_t rule, std::uint32_t host, const std::string& what) {
-  controls_->trigger(rule, HostId{host + 1U}, parts_.cluster.hosts[host].name + ' ' + what);
+bool FaultScheduler::trigger(std::uint32_t rule, std::uint32_t host, const std::string& what) {
+  return controls_->trigger(rule, HostId{host + 1U}, parts_.cluster.hosts[host].name + ' ' + what);
 }
 
 void FaultScheduler::on_log(std::uint32_t host, std::span<const std::string> lines) {

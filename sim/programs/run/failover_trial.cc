@@ -48,7 +48,7 @@ void plan_failover_trial(PlainPlan& plan) {
 }
 
 void FailoverTrial::advance() {
-  if (run_.now() < run_.faults.begin() + milliseconds(1) || run_.now() < next_stop_at_) return;
+  if (run_.now() < run_.faults.begin() || run_.now() < next_stop_at_) return;
   if (stopped_at_ != kSimNever) return watch_stop();
   is_over_ = is_over_ || measured_count_ == kMeasurements || stop_count_ == kStopsMax || !stop_next_member();
   if (is_over_) run_.record.give_up("the trial is over");
@@ -67,9 +67,11 @@ bool FailoverTrial::stop_next_member() {
     return true;
   if (!awaits_leader_ && (stop_count_ >= members.size() || !run_.service.has_history())) return false;
   const std::vector<std::uint32_t>& victims = awaits_leader_ ? leaders : members;
+  // The world begins its faults only after the first event that is late enough, which may be this one.
+  if (!run_.faults.trigger(kTrialFault, victims[stop_count_ % victims.size()], "has its turn")) return true;
+  ++stop_count_;
   failovers_before_ = run_.leaders.failover_count();
   stopped_at_ = run_.now();
-  run_.faults.trigger(kTrialFault, victims[stop_count_++ % victims.size()], "has its turn");
   return true;
 }
 

@@ -159,6 +159,12 @@ class Rules(Faults):
         summary = self.run_scenario(scenario, "--runs 4")
         self.assertGreaterEqual(int(re.search(r"(\d+) failovers", summary)[1]), 8)
 
+    def test_the_failover_is_measured_whether_or_not_the_hosts_are_idle_when_the_faults_begin(self):
+        for warmup_ms in 1000, 1234, 1777:
+            with self.subTest(warmup_ms):
+                scenario = STANDBYS + f"mix {{ rule_percent: 100 }}\nspan {{ warmup_ms: {warmup_ms} }}\n"
+                self.assertRegex(self.trace(scenario), r"a failover takes \d+ ms")
+
     def test_no_fault_outlasts_the_outages_that_the_drivers_bear(self):
         for seed in 1, 2, 3:
             plan = re.search("the plan of this run: .*", self.trace(STANDBYS + "mix { rule_percent: 100 }\n", seed))[0]

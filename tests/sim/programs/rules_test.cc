@@ -13,9 +13,13 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 struct RecordedControls final : FaultControls {
-  void trigger(std::uint32_t, HostId, std::string clause) override { clauses.push_back(std::move(clause)); }
+  bool trigger(std::uint32_t, HostId, std::string clause) override {
+    if (is_armed) clauses.push_back(std::move(clause));
+    return is_armed;
+  }
   void end_early(std::uint32_t, Range) override { ++early_ends; }
   void end_all() override {}
+  bool is_armed = true;
 
   std::vector<std::string> clauses;
   int early_ends = 0;
@@ -114,7 +118,11 @@ TEST(FailoverTrial, ItKeepsTheLongerOfTwoFailovers) {
   RecordedControls controls;
   add_rule(run, "\n", controls);
   run->leaders.on_lead("n1", 0, false);
+  // A stop that the world is not ready for does not count.
+  controls.is_armed = false;
   run.begin_faults();
+  run.wait(seconds(1));
+  controls.is_armed = true;
   for (const std::uint32_t successor : {1U, 2U}) {
     run.wait(seconds(2));
     run.wait(seconds(successor == 1 ? 7 : 4));
