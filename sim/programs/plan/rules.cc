@@ -27,6 +27,8 @@ constexpr std::array<std::int64_t, 12> kUsualScalesMs{1'000, 1'000, 1'500, 2'000
                                                       4'000, 6'000, 8'000, 16'000, 32'000, 60'000};
 /// No fault of a scenario without long outages lasts longer than those of a storm.
 constexpr std::int64_t kStormFaultMs = 3'000;
+/// A system needs little longer to recover from an outage of a minute than from one of this length.
+constexpr std::int64_t kGuessedPauseScaleMsMax = 8'000;
 constexpr Range kRunMs{8'000, 240'000};
 /// The streams of the scenario's own faults have lower places.
 constexpr std::uint32_t kFirstPlace = 101;
@@ -41,10 +43,10 @@ Range tenths(std::int64_t scale_ms, std::int64_t least, std::int64_t most) {
   return {1 + scale_ms * least / 10, 1 + scale_ms * most / 10};
 }
 
-FaultPlan draw_rule(std::int64_t scale_ms, Stream& choices) {
+FaultPlan draw_rule(std::int64_t scale_ms, std::int64_t pause_scale_ms, Stream& choices) {
   FaultPlan rule{
       .kind = draw_from("rule.kind", kRuleKinds, choices),
-      .every_ms = draw_from("rule.pause", std::array{Range{1, 50}, tenths(scale_ms, 5, 20)}, choices),
+      .every_ms = draw_from("rule.pause", std::array{Range{1, 50}, tenths(pause_scale_ms, 5, 20)}, choices),
       .signals = {std::string(kAnySignal)}};
   // Quick restarts find more, because messages for the old process are still under way.
   const bool is_short =
@@ -52,7 +54,8 @@ FaultPlan draw_rule(std::int64_t scale_ms, Stream& choices) {
   rule.lasts_ms = is_short ? tenths(scale_ms, 0, 5) : tenths(scale_ms, 5, 30);
   rule.delay_ms = draw_from(
       "rule.delay",
-      std::array{Range{0, 0}, Range{0, 0}, Range{1, 10}, Range{10, 100}, tenths(scale_ms, 1, 10)}, choices);
+      std::array{Range{0, 0}, Range{0, 0}, Range{1, 10}, Range{10, 100}, tenths(pause_scale_ms, 1, 10)},
+      choices);
   rule.peer_ppm = choices.chance("rule.takes_peer", 250'000) ? 1'000'000 : 0;
   return rule;
 }
@@ -76,17 +79,18 @@ void draw_rules(const Cluster& cluster, RunStyle& style, PlainPlan& plan, Stream
   scale_ms =
       std::min({scale_ms, longest_ms * 2 / 3, has_fixed_length ? in_ms(plan.span.faults) / 3 : scale_ms});
   style.scale = milliseconds(scale_ms);
+  const std::int64_t pause_scale_ms = style.failover ? scale_ms : std::min(scale_ms, kGuessedPauseScaleMsMax);
 
   // A pause that is too short for the old leader to catch up leaves the logs unequal for the next election.
   const Range pause_ms =
-      choices.chance("rules.have_no_pause", 350'000) ? Range{1, 100} : tenths(scale_ms, 2, 12);
+      choices.chance("rules.have_no_pause", 350'000) ? Range{1, 100} : tenths(pause_scale_ms, 2, 12);
   if (choices.chance("rules.end_at_failover", 750'000))
     style.outage_after_failover_ms =
         choices.chance("rules.end_at_once", 400'000) ? Range{0, 50} : tenths(scale_ms, 1, 6);
   std::vector<FaultPlan> faults;
   const auto add_recurring = [&](FaultKind kind) {
     faults.push_back({.kind = kind,
-                      .every_ms = faults.empty() ? pause_ms : tenths(scale_ms, 2, 12),
+                      .every_ms = faults.empty() ? pause_ms : tenths(pause_scale_ms, 2, 12),
                       .lasts_ms = tenths(scale_ms, 12, 22),
                       .leader_ppm = 750'000,
                       .cuts_one_host = true});
@@ -95,7 +99,7 @@ void draw_rules(const Cluster& cluster, RunStyle& style, PlainPlan& plan, Stream
   if (choices.chance("rules.have_partial_fault", 600'000))
     add_recurring(draw_from("rules.partial_fault", kPartialKinds, choices));
   for (const std::uint64_t ppm : {950'000U, 450'000U, 200'000U})
-    if (FaultPlan rule = draw_rule(scale_ms, choices); choices.chance("has_rule", ppm))
+    if (FaultPlan rule = draw_rule(scale_ms, pause_scale_ms, choices); choices.chance("has_rule", ppm))
       faults.push_back(std::move(rule));
   for (std::uint32_t place = kFirstPlace; FaultPlan & fault : faults) {
     fault.place = place++;
@@ -105,7 +109,8 @@ void draw_rules(const Cluster& cluster, RunStyle& style, PlainPlan& plan, Stream
   std::erase_if(plan.faults, [](const FaultPlan& fault) { return !fault.is_rule(); });
   plan.faults.insert(plan.faults.end(), faults.begin(), faults.end());
   plan.expect.faults_min = 0;
-  const std::int64_t length_ms = std::clamp(scale_ms * (style.failover ? 12 : 7), kRunMs.min, kRunMs.max);
+  const std::int64_t length_ms =
+      std::clamp(style.failover ? 12 * scale_ms : 2 * scale_ms + 5 * pause_scale_ms, kRunMs.min, kRunMs.max);
   set_fault_time(cluster, has_fixed_length ? plan.span.faults : milliseconds(length_ms), plan);
 
   style.watches_sites = choices.chance("rules.watch_sites", 400'000);
