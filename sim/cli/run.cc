@@ -48,6 +48,8 @@ using Clock = std::chrono::steady_clock;
 /// Of a campaign's bad runs: how many are printed, how many of one oracle leave their evidence.
 constexpr std::uint64_t kToldMax = 10;
 constexpr std::uint64_t kEvidenceMax = 3;
+/// The last of so many seeds is repeated to check determinism.
+constexpr std::uint64_t kEarlySeeds = 8;
 constexpr double kSecondsToMinimize = 60;
 
 struct AskedToRun {
@@ -182,8 +184,12 @@ class Campaign {
   }
 
   RunnerSource with_sampled_seeds(const RunnerSource& source) {
-    const auto is_checked = [this](std::uint64_t seed) {
-      return is_sampled(seed) || (asked_.rerun_every != 0 && seed == asked_.campaign.first_seed);
+    // A failure is repeated anyway, so the first few seeds get their chance before a passing one is. Nothing
+    // tells how many seeds fit into a limit of time.
+    const bool may_end_early = time_ || scenario_.is_one_run || asked_.each_site.is_wanted;
+    const std::uint64_t place = may_end_early ? 0 : std::min(asked_.campaign.run_count, kEarlySeeds) - 1;
+    const auto is_checked = [this, place](std::uint64_t seed) {
+      return is_sampled(seed) || (asked_.rerun_every != 0 && seed == asked_.campaign.first_seed + place);
     };
     return with_determinism_check(source, is_checked, repeats_later());
   }
@@ -604,8 +610,8 @@ Verb run_verb(const Subject& subject, const std::string& program) {
                                                     text, Shard::kCountMax);
            }},
       {.name = "--rerun-every",
-       .about = "check determinism by repeating the first seed and one in this many (default 50; 0: only "
-                "failing seeds)",
+       .about = "check determinism by repeating one of the first eight seeds, and one in this many (default "
+                "50; 0: only failing seeds)",
        .place = Bounded<std::uint64_t>{&asked->rerun_every, 0, kCountMax}},
   };
   if (subject.has_sites)

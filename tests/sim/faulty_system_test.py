@@ -163,6 +163,13 @@ class Determinism(SimulatorTest):
         self.sim(0, "run s.textproto --oracles-off deterministic")
         self.assertIn("4 violations", self.sim(1, "run s.textproto --runs 4 --rerun-every 1"))
 
+    def test_every_campaign_repeats_an_early_seed(self):
+        self.scenario("counts_globally")
+        for flags, seed in ("--runs 3", 3), ("--runs 20", 8), ("--seed 11 --runs 20", 18), ("--seconds 100", 1):
+            with self.subTest(flags):
+                self.assertIn(f"VIOLATION seed {seed}: deterministic",
+                              self.sim(1, f"run s.textproto --rerun-every 1000000 --stop {flags}"))
+
     def test_every_failure_is_repeated(self):
         for bug in ("fails_once", "fails_later"):
             self.scenario(bug)

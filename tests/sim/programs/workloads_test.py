@@ -17,7 +17,7 @@ RAFT = os.path.join(os.path.dirname(SIM), "raft-node")
 
 class Test(SimTest):
     def passes(self, flags, command):
-        """Saves the repetition of the first seed."""
+        """Saves the repetition of a seed."""
         return super().passes(f"{flags} --oracles-off deterministic", command)
 
 
