@@ -81,7 +81,7 @@ external_test(sim_clusters_test clusters_test.py sim Leaders.test_a_sign_aims_th
               Actions.test_members_come_and_go_in_order_and_the_clients_follow)
 external_test(sim_clusters_campaign clusters_test.py campaign Leaders Kinds Actions Defaults)
 external_test(sim_faults_test faults_test.py sim Partial Rules Load Plan)
-external_test(sim_faults_campaign faults_test.py campaign AsOnLinux)
+external_test(sim_faults_campaign faults_test.py campaign AsOnLinux Burst)
 external_test(sim_costs_test costs_test.py sim Costs Cache)
 external_test(sim_costs_campaign costs_test.py campaign Slow)
 external_test(sim_properties_test properties_test.py sim Quick)

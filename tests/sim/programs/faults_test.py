@@ -181,6 +181,21 @@ class Load(Faults):
         self.assertLess(1.5 * calls[0], calls[1])
 
 
+class Burst(Faults):
+    def test_a_stopped_server_gets_a_hundred_writes_at_once(self):
+        # The only recurring fault is then STOP_PROCESS.
+        choices = {"load.has_burst": 1, "load.delays_burst": 0, "rules.outage": 4, "rules.have_partial_fault": 0}
+        lines = (f"knobs {label} 0 {value}\n" for label, value in choices.items())
+        (self.directory / "choices.txt").write_text("partial\n" + "".join(lines))
+        for bulk, has_burst in ("[0, 0, 0, 1]", True), ("0", False):
+            with self.subTest(bulk):
+                self.write(server("echo", ["n1"]) + WORKLOAD % f"bulk_mb: {bulk}" + "mix { rule_percent: 100 }\n")
+                trace = self.sim("replay s.textproto --choices choices.txt --no-evidence")
+                stop = float(re.search(r"([\d.]+) n1 +FAULT stop-process", trace)[1])
+                times = map(float, re.findall(r"([\d.]+) c\d +-> n1: ping", trace))
+                self.assertEqual(has_burst, sum(stop <= time < stop + 0.5 for time in times) >= 100)
+
+
 class Plan(Faults):
     def test_each_member_gets_each_outage(self):
         mix = "mix { outage_percent: 50 %s }\nspan { faults_ms: 1000 }\n"
