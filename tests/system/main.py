@@ -34,7 +34,7 @@ class Run:
 
     async def repeat(self, step, pause, times=1 << 30):
         for _ in range(times):
-            await asyncio.sleep(random.uniform(0, 2 * pause))
+            await asyncio.sleep(random.uniform(0, 2 * pause * self.options.slower))
             await step()
 
     async def watch(self, application):
@@ -85,7 +85,7 @@ class Run:
             fetching = [] if self.options.procedure else [operator.return_after_outage, operator.replace_disk]
             await operator.perform(random.choice(choices + fetching * 5))
         while now() < self.cluster.faults_end:
-            await asyncio.sleep(random.uniform(0.5, 2.5))
+            await asyncio.sleep(random.uniform(0.5, 2.5) * self.options.slower)
             if choices and now() < self.cluster.faults_end:
                 await operator.perform(random.choice(choices))
 
@@ -135,6 +135,7 @@ def main():
     parser.add_argument("seconds", type=float, help="warmup_ms and faults_ms together")
     parser.add_argument("hosts", nargs="+", help="the members, and then a spare one")
     parser.add_argument("--procedure", help="the operator's only procedure, such as replace_ca")
+    parser.add_argument("--slower", type=float, default=1, help="multiplies the pauses of clients and operator (1)")
     parser.add_argument("--groups", type=int, help="the number of groups (1, 2 or 16)")
     parser.add_argument("--large", action="store_true", help="always write enough to exceed the size thresholds")
     parser.add_argument("--secure", action="store_true", help="always use TLS and logins")

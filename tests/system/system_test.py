@@ -51,6 +51,9 @@ class Slow(Scenarios):
         reached = self.reached_by("three_nodes", 80, *jobs) | self.reached_by("five_nodes", 20, *jobs)
         self.assertEqual(GOALS - reached, set())
 
+    def test_each_member_has_each_long_outage(self):
+        self.assertLessEqual({"rocksdb", "sqlite"}, self.reached_by("long_outages", 9))
+
 
 class Sites(SimTest):
     def check(self, name, flags="", storages=("rocksdb", "sqlite")):
@@ -86,7 +89,8 @@ class Regressions(Scenarios):
     """A seed draws another run once a program changes, so these tests fix the procedure and the faults instead."""
 
     def reached_with(self, driver, fault):
-        scenario = re.sub(r"(?m)^fault .*\n", "", (HERE / "three_nodes.textproto").read_text()) + f"fault {{ {fault} }}"
+        scenario = re.sub(r"(?m)^(fault|mix) .*\n", "", (HERE / "three_nodes.textproto").read_text())
+        scenario += f"fault {{ {fault} }}"
         scenario = scenario.replace("-m main 11", f"-m {driver} 20").replace("faults_ms: 9000", "faults_ms: 18000")
         if not driver.startswith("main"):
             scenario = scenario.replace(' model: "sequencer"', "")
