@@ -34,6 +34,14 @@ std::optional<TrapSignal::Trap> forced_trap_of(const Thread& thread, std::option
   return trap.is_forced() ? std::optional(trap) : std::nullopt;
 }
 
+/// Some CPUs report a debug register of the next instruction together with the trap that ends this one. The
+/// kernel then suppresses it once. Only gdb sees that trap, so the register must fire again.
+void rearm_next_instruction(Thread& thread) {
+  if (!thread.debug_registers.breaks_at(thread.registers.rip)) return;
+  thread.registers.eflags &= ~kResumeFlag;
+  thread.are_registers_changed = true;
+}
+
 }  // namespace
 
 bool RunControl::add_breakpoint(const Thread& thread, std::uint64_t address) {
@@ -80,6 +88,7 @@ RunControl::Stop RunControl::run(Kernel& kernel, SpinLoops& spins, Thread& threa
   if (stop.cause == Stop::Cause::Program) {
     const std::optional<TrapSignal::Trap> trap = forced_trap_of(thread, stop.status);
     if (!trap || trap->info.si_code != TRAP_HWBKPT) return stop;
+    rearm_next_instruction(thread);
     kernel.trap_signal.undo(thread, *trap);
   }
   return {.cause = Stop::Cause::Watchpoint, .address = *used};
@@ -124,6 +133,7 @@ RunControl::Stop RunControl::single_step(Kernel& kernel, Thread& thread) {
   const std::optional<TrapSignal::Trap> trap = forced_trap_of(thread, status);
   if (!trap || trap->info.si_code == TRAP_HWBKPT || trap->info.si_code == SI_KERNEL)
     return {.status = status};
+  rearm_next_instruction(thread);
   kernel.trap_signal.undo(thread, *trap);
   return {Stop::Cause::Step};
 }
