@@ -17,10 +17,10 @@ set_tests_properties(contract_mutants PROPERTIES LABELS "real;clients" TIMEOUT 1
 function(conformance name labels)
   add_test(NAME conformance_${name}
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py --bin ${CMAKE_BINARY_DIR}/bin
-                   python python-asyncio typescript cpp go cli ${ARGN})
+                   python typescript cpp go ${ARGN})
   # It runs 32 cases at once, many of them with short leases and timeouts.
   set_tests_properties(conformance_${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 PROCESSORS 4)
 endfunction()
 
 conformance(short real)
-conformance(long "real;clients" dotnet dotnet-grpc java --kills 14 --outage 30 --slow)
+conformance(long "real;clients" python-asyncio cli dotnet dotnet-grpc java --kills 14 --outage 30 --slow)

@@ -3,6 +3,5 @@ foreach(scenario sequences_and_locks keys old_cluster small)
   add_test(NAME judged_${scenario}_test
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/judge_simulations $<TARGET_FILE:pawl-sim> $<TARGET_FILE:pawl-check>
                    ${CMAKE_SOURCE_DIR}/scenarios/${scenario}.textproto 25)
-  set_tests_properties(judged_${scenario}_test PROPERTIES TIMEOUT 300)
+  set_tests_properties(judged_${scenario}_test PROPERTIES LABELS campaign TIMEOUT 300)
 endforeach()
-set_tests_properties(judged_keys_test judged_old_cluster_test judged_small_test PROPERTIES LABELS campaign)

@@ -9,6 +9,7 @@ foreach(name cli_usability name_kinds generated_client locked_command one_endpoi
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)
 endforeach()
+set_property(TEST clients_generated_client_test clients_one_endpoint_test clients_redis_databases_test APPEND PROPERTY LABELS campaign)
 # ThreadSanitizer runs the suites of the ports. The others mostly call the CLI, which then takes seconds.
 set_property(TEST clients_access_test clients_conformance_test clients_rest_test clients_rest_http_test clients_script_test
                   clients_store_grpc_test clients_watch_test clients_script_sharing_test clients_keyspace_test APPEND PROPERTY LABELS threads)
@@ -66,13 +67,11 @@ set_tests_properties(export_import_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(export_import_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 add_test(NAME partial_writes_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/partial_writes_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(partial_writes_test PROPERTIES LABELS real TIMEOUT 600)
+set_tests_properties(partial_writes_test PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 
 set(large_deletion_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/large_deletion_test.py ${CMAKE_BINARY_DIR}/bin)
-add_test(NAME large_deletion_test COMMAND ${large_deletion_test} Quick)
-add_test(NAME large_deletion_campaign COMMAND ${large_deletion_test} Long)
-set_tests_properties(large_deletion_test PROPERTIES LABELS real TIMEOUT 300)
-set_tests_properties(large_deletion_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
+add_test(NAME large_deletion_campaign COMMAND ${large_deletion_test} Quick Long)
+set_tests_properties(large_deletion_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900)
 
 foreach(name mistakes_test cleartext_test)
   add_test(NAME ${name} COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)

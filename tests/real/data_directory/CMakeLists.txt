@@ -5,7 +5,7 @@ foreach(test restore_test recover_test released_store_test released_levels_test 
   add_test(NAME ${test} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(${test} PROPERTIES LABELS "real" TIMEOUT 600)
 endforeach()
-set_tests_properties(restore_test PROPERTIES LABELS "real;campaign")
+set_tests_properties(restore_test closed_test PROPERTIES LABELS "real;campaign")
 
 set(backup_test Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME backup_test COMMAND ${backup_test} Quick)
