@@ -154,6 +154,7 @@ void Descriptors::forget(Group& group, std::uint32_t first, std::uint32_t last) 
     if (file->second.kind == OpenFile::Kind::Data && (file->second.flags & O_ACCMODE) != O_RDONLY)
       disk_.closed(file->second.inode);
   group.copies.forget(first, last);
+  std::erase_if(group.unreported_errors, is_closed);
   timers_.on_close(group, first, last);
   threads_.note_io();
 }

@@ -95,7 +95,8 @@ void AsyncIo::submit(Thread& thread) {
     done.needs_sync =
         file.kind == OpenFile::Kind::Data &&
         (is_async_sync(request) || (is_async_write(request) && is_synchronous && done.event.res > 0));
-    if (done.needs_sync) syncs.push_back({file.inode, saves_times(request, file)});
+    if (done.needs_sync)
+      syncs.push_back({static_cast<int>(request.aio_fildes), file.inode, saves_times(request, file)});
   }
   if (submission.completions.empty()) return thread.answer(-error);
   parts_.files.sync_files(thread, syncs);

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <utility>
 
 #include "core/base/check.h"
 #include "sim/linux/descriptors/transfer_call.h"
@@ -85,7 +86,7 @@ void Files::write(Thread& thread, const OpenFile& file) {
   const ByteRange written{offset, offset + static_cast<std::uint64_t>(result)};
   const std::uint64_t number = parts_.disk.sync_range("synchronous write", file.inode, written);
   if ((file.flags & O_SYNC) == O_SYNC) parts_.disk.sync_times(file.inode);
-  await_sync(thread, number, result);
+  await_sync(thread, number, result, {thread.int_argument(0)});
 }
 
 std::uint64_t Files::room_for(const OpenFile& file, ByteRange range) const {
@@ -228,22 +229,23 @@ void Files::sync_file(Thread& thread) {
         parts_.paths.container(),
         std::filesystem::read_symlink(descriptor_path(thread, thread.int_argument(0)), error));
   if (!is_usable_data(file)) return;
-  if (has_disk_failed_ ||
-      unreported_errors_.erase({thread.group->id, thread.int_argument(0), file.inode}) > 0)
+  if (has_disk_failed_ || thread.group->unreported_errors.erase(thread.int_argument(0)) > 0)
     return fail(thread, EIO);
-  sync_files(thread, std::array{FileSync{file.inode, thread.call() == SYS_fsync}});
+  sync_files(thread, std::array{FileSync{thread.int_argument(0), file.inode, thread.call() == SYS_fsync}});
 }
 
 void Files::sync_files(Thread& thread, std::span<const FileSync> syncs) {
   if (syncs.empty()) return thread.answer(0);
   if (has_disk_failed_) return fail(thread, EIO);
   std::uint64_t number = kNothingToSync;
+  std::vector<int> descriptors;
   for (const FileSync& each : syncs) {
+    descriptors.push_back(each.descriptor);
     const std::uint64_t started = parts_.disk.sync(each.inode);
     if (started != kNothingToSync && each.has_times) parts_.disk.sync_times(each.inode);
     number = std::max(number, started);
   }
-  await_sync(thread, number, 0);
+  await_sync(thread, number, 0, std::move(descriptors));
 }
 
 void Files::sync_all(Thread& thread) {
@@ -252,7 +254,7 @@ void Files::sync_all(Thread& thread) {
     if (flags < 0) return thread.answer(flags);
   }
   if (has_disk_failed_) return fail(thread, EIO);
-  await_sync(thread, parts_.disk.sync(std::nullopt), 0);
+  await_sync(thread, parts_.disk.sync(std::nullopt), 0, {});
 }
 
 void Files::sync_mappings(Thread& thread) {
@@ -274,14 +276,16 @@ void Files::sync_mappings(Thread& thread) {
         "msync", region.inode,
         {region.offset + (addresses.begin - region.begin), region.offset + (addresses.end - region.begin)});
   }
-  number ? await_sync(thread, *number, result) : thread.answer(result);
+  number ? await_sync(thread, *number, result, {}) : thread.answer(result);
 }
 
-void Files::await_sync(Thread& thread, std::uint64_t number, std::int64_t result) {
+void Files::await_sync(Thread& thread, std::uint64_t number, std::int64_t result,
+                       std::vector<int> descriptors) {
   if (number == kNothingToSync) return thread.answer(result);
   parts_.clock.begin_wait(thread, Wait::Sync, kForever);
   thread.sync_number = number;
   thread.sync_result = result;
+  thread.sync_descriptors = std::move(descriptors);
 }
 
 void Files::fail(Thread& thread, int error) {
@@ -309,13 +313,12 @@ void Files::fail_syncs(std::span<const std::uint64_t> inodes) {
       const int descriptor = std::stoi(link.path().filename());
       const OpenFile file = parts_.descriptors.find(thread, descriptor);
       if (is_usable_data(file) && std::ranges::count(inodes, file.inode) > 0)
-        unreported_errors_.emplace(thread.group->id, descriptor, file.inode);
+        thread.group->unreported_errors.insert(descriptor);
     }
   }
   for (Thread& thread : parts_.threads) {
     if (thread.wait != Wait::Sync) continue;
-    for (const std::uint64_t inode : inodes)
-      unreported_errors_.erase({thread.group->id, thread.int_argument(0), inode});
+    for (const int descriptor : thread.sync_descriptors) thread.group->unreported_errors.erase(descriptor);
     fail(thread, EIO);
   }
 }

@@ -4,8 +4,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
-#include <tuple>
 #include <vector>
 
 #include "sim/linux/files/mapped_writes.h"
@@ -14,6 +12,7 @@
 namespace pawl::sim::external {
 
 struct FileSync {
+  int descriptor = 0;
   std::uint64_t inode = 0;
   /// As in fsync, but not in fdatasync.
   bool has_times = false;
@@ -77,13 +76,11 @@ class Files {
 
   std::uint64_t room_for(const OpenFile& file, ByteRange range) const;
   std::int64_t write_only(Thread& thread, std::uint64_t size);
-  void await_sync(Thread& thread, std::uint64_t number, std::int64_t result);
+  void await_sync(Thread& thread, std::uint64_t number, std::int64_t result, std::vector<int> descriptors);
 
   Parts parts_;
   /// Those that are not writable yet.
   std::vector<Mapping> read_only_mappings_;
-  /// The process, descriptor and inode of each open file whose next sync must report an earlier failure.
-  std::set<std::tuple<int, int, std::uint64_t>> unreported_errors_;
   bool is_disk_full_ = false;
   bool lacks_inodes_ = false;
   bool has_disk_failed_ = false;

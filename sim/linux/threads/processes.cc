@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <ranges>
 #include <utility>
@@ -158,6 +159,9 @@ void Processes::on_exec(Thread& thread) {
   std::getline(std::ifstream(fmt::format("/proc/{}/comm", thread.tid)), thread.group->program);
   thread.group->files.clear();
   thread.group->copies.forget(0, UINT32_MAX);
+  std::erase_if(thread.group->unreported_errors, [&](int descriptor) {
+    return !std::filesystem::is_symlink(fmt::format("/proc/{}/fd/{}", thread.tid, descriptor));
+  });
   parts_.timers.on_exec(*thread.group);
   release_vfork_parent(*thread.group);
   parts_.threads.note_io();

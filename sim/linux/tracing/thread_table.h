@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <ranges>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -106,6 +107,8 @@ struct Group {
   /// The cache of Descriptors.
   std::map<int, OpenFile> files{};
   DescriptorCopies copies{pid};
+  /// The descriptors whose next sync must report an earlier failure.
+  std::set<int> unreported_errors{};
 };
 
 /// What a thread has asked of the scheduler. It is reported back, and changes nothing.
@@ -195,6 +198,8 @@ struct Thread : Tracee {
   /// Valid with Wait::Sync: the sync, and what the call returns once that is done.
   std::uint64_t sync_number = 0;
   std::int64_t sync_result = 0;
+  /// Valid with Wait::Sync: the descriptors through which the call would report a failure.
+  std::vector<int> sync_descriptors{};
   /// Its registers before the supervisor changed its call, while it starts a process.
   std::optional<user_regs_struct> before_fork{};
   /// It is inside clone, which must return this ID.

@@ -53,7 +53,10 @@ def submit(operation, file, data=b"", flags=0):
     assert call(IO_SETUP, one, ctypes.byref(context)) == 0
     assert call(IO_SUBMIT, context, one, ctypes.byref(request)) == 1
     assert call(IO_GETEVENTS, context, one, one, event, None) == 1
-    assert struct.unpack("=16xq8x", event) == (len(data),)
+    [result] = struct.unpack("=16xq8x", event)
+    if result < 0:
+        raise OSError(-result, os.strerror(-result))
+    assert result == len(data)
 
 
 def after_unlink(overwrite):

@@ -145,6 +145,36 @@ while True:
                          set(re.findall("after EIO (.*)", trace)))
         self.assertRegex(trace, "db lost bytes 0 to 4 of f, written by pwrite at .*: their fsync failed")
 
+    def test_only_a_file_that_was_open_reports_a_failed_sync_again(self):
+        after_exec = "os.execv(sys.executable, [sys.executable, '-Suc', {!r}])".format
+        report = ATTEMPT + "import os\n{}; print('later', attempt(os.fsync, 4))"
+        reopen = "assert os.open('f', os.O_RDONLY) == 4"
+        for name, sync, then, expected in (
+                ("kept", "os.fsync(3)", report.format("pass"), "EIO"),
+                ("reopened", "os.fsync(3)", report.format(f"os.close(4); {reopen}"), "None"),
+                ("closed in a range", "os.fsync(3)", report.format(f"os.closerange(4, 9); {reopen}"), "None"),
+                ("replaced", "os.fsync(3)", report.format("os.dup2(os.open('f', os.O_RDONLY), 4)"), "None"),
+                ("closed by exec", "os.fsync(3)", after_exec(report.format(reopen)), "None"),
+                ("inherited", "os.fsync(3)", "os.set_inheritable(4, True); " + after_exec(report.format("pass")), "EIO"),
+                ("reported by AIO", "submit(AIO_FSYNC, 4)", report.format("pass"), "None")):
+            program = ATTEMPT + f"""
+import os, sys, time
+sys.dont_write_bytecode = True; sys.path.append({str(HERE)!r})
+from disk_stories import AIO_FSYNC, submit
+os.closerange(3, 9); os.set_inheritable(os.open('f', os.O_RDWR | os.O_CREAT), True); os.open('f', os.O_RDWR)
+while True:
+    os.pwrite(3, b'new', 0)
+    if attempt(lambda: {sync}): break
+    time.sleep(0.01)
+if attempt(os.fsync, os.open('.', os.O_RDONLY)): time.sleep(99)
+os.closerange(5, 9)
+{then}"""
+            with self.subTest(name):
+                trace = self.replay(server(f"while {python(program)}; do :; done & exec {LISTEN}"),
+                                    driver("import time; time.sleep(3)"), fault("FAILED_DISK", 40),
+                                    faults_ms=2000, warmup_ms=100)
+                self.assertEqual({expected}, set(re.findall("log: later (.*)", trace)))
+
 
 class MoreRules(StoryTest):
     def test_what_follows_a_failed_sync(self):
