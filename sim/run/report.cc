@@ -117,14 +117,17 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
   for (const std::string& warning : campaign_warnings(sum.counts))
     warnings += fmt::format("WARNING   {}: {}\n", scenario_path, warning);
   const std::string sites = site_summary(sum.counts);
+  // A driver with a command of its own makes requests that this figure does not count.
+  const std::string acknowledged =
+      sum.acknowledged == 0 ? "" : with_commas(sum.acknowledged) + " requests acknowledged, ";
   return fmt::format(
              "{}: {} runs, {} violations, {} unknown, {} low-activity, {}, {} s simulated in {:.1f} s "
-             "({:.1f} s of processor), {} requests acknowledged, {} events, {} events per second, "
+             "({:.1f} s of processor), {}{} events, {} events per second, "
              "{} times real time\n",
              scenario_path, with_commas(sum.runs), with_commas(sum.violations), with_commas(sum.unknown),
              with_commas(sum.floors.thin_runs()), seeds,
-             with_commas(static_cast<std::uint64_t>(sum.simulated_ms / 1000)), wall, processor,
-             with_commas(sum.acknowledged), with_commas(sum.events),
+             with_commas(static_cast<std::uint64_t>(sum.simulated_ms / 1000)), wall, processor, acknowledged,
+             with_commas(sum.events),
              with_commas(static_cast<std::uint64_t>(static_cast<double>(sum.events) / processor)),
              with_commas(
                  static_cast<std::uint64_t>(static_cast<double>(sum.simulated_ms) / 1000.0 / processor))) +
