@@ -33,7 +33,7 @@ BUGS = {
     "name_of_the_data_directory_is_not_synced": (
         "disk/durable_file.cc", "while (directory.has_relative_path())",
         "while (!BUG && directory.has_relative_path())"),
-    "checksum_of_a_backup_is_skipped": ("backup/file.cc", "if (checksum != wire::", "if (!BUG && checksum != wire::"),
+    "checksum_of_a_backup_is_skipped": ("backup/frames.cc", "if (checksum != wire::", "if (!BUG && checksum != wire::"),
     "redis_port_drops_the_idempotency_key": (
         "redis/sequence_command.cc", "return {options.key, machine::SequenceReserve{",
         "return {BUG ? std::nullopt : options.key, machine::SequenceReserve{"),
