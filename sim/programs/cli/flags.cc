@@ -403,7 +403,8 @@ std::vector<Option> options_of(Flags& flags) {
        .place = &flags.topology,
        .complaint = topology_complaint},
       {.name = "--consistency-models,--level",
-       .about = "isolation level that the transaction workloads require (default strict-serializable)",
+       .about = "isolation level that the transaction workloads require (default strict-serializable for "
+                "nodes, and serializable for servers)",
        .place = &flags.consistency_models,
        .complaint =
            [](const std::string& list) {
