@@ -425,6 +425,9 @@ void Host::judge_exit(const ProcessOutput& output) {
   }
   has_ended_ = true;
   Violation violation = violation_of_host(setup_, record_, kCrashRule.name, output.end);
+  // A server has one exit status for many causes, so its last error tells them apart.
+  if (output.exit_code > 0 && !record_.recent_errors.empty())
+    violation.about += " after " + without_number_words(record_.recent_errors.back());
   if (output.exit_code == 0 && output.has_left_processes)
     violation.advice = "it seems to have gone into the background, but a server must stay in the foreground";
   fail_at_end({Obligation::Kind::Server}, std::move(violation));

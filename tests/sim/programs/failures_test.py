@@ -147,6 +147,14 @@ class Minimal(ImageTest):
     def test_faults_of_a_server(self):
         self.check_faults("server")
 
+    def test_an_exit_with_another_error_is_no_smaller_failure(self):
+        serve = json.dumps("[ $PAWL_START = 1 ] || { echo error: file $$ is torn; exit 1; };"
+                           " busybox httpd -p 80 -h /; sleep 1; echo error: the licence has expired; exit 1")
+        self.scenario(f'server {{ hosts: "db" command: {serve} }}', LOAD.replace("orders.sh", "etc/group"), KILLS)
+        output = self.sim("minimize s.textproto --runs 20 --jobs 1 --no-evidence", code=1, says="The run has 1 fault")
+        self.assertIn("is torn", output)
+        self.assertNotIn("licence", output)
+
     def test_faults_of_other_kinds(self):
         self.image()
         for kind in "container", "node":
