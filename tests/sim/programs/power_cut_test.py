@@ -145,6 +145,8 @@ while True:
                          set(re.findall("after EIO (.*)", trace)))
         self.assertRegex(trace, "db lost bytes 0 to 4 of f, written by pwrite at .*: their fsync failed")
 
+
+class MoreRules(StoryTest):
     def test_only_a_file_that_was_open_reports_a_failed_sync_again(self):
         after_exec = "os.execv(sys.executable, [sys.executable, '-Suc', {!r}])".format
         report = ATTEMPT + "import os\n{}; print('later', attempt(os.fsync, 4))"
@@ -175,8 +177,6 @@ os.closerange(5, 9)
                                     faults_ms=2000, warmup_ms=100)
                 self.assertEqual({expected}, set(re.findall("log: later (.*)", trace)))
 
-
-class MoreRules(StoryTest):
     def test_what_follows_a_failed_sync(self):
         run = f"{shlex.join(PYTHON)} -B /data/failed_syncs.py"
         command = f"mkdir -p w; sync; cd w; {run} look; {run} repeat & exec {LISTEN}"
