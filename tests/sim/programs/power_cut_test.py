@@ -157,7 +157,7 @@ class MoreRules(StoryTest):
                 ("closed in a range", "os.fsync(3)", report.format(f"os.closerange(4, 9); {reopen}"), "None"),
                 ("replaced", "os.fsync(3)", report.format("os.dup2(os.open('f', os.O_RDONLY), 4)"), "None"),
                 ("closed by exec", "os.fsync(3)", after_exec(report.format(reopen)), "None"),
-                ("inherited", "os.fsync(3)", "os.set_inheritable(4, True); " + after_exec(report.format("pass")), "EIO"),
+                ("inherited", "os.fsync(3)", "os.set_inheritable(4, 1); " + after_exec(report.format("pass")), "EIO"),
                 ("reported by AIO", "submit(AIO_FSYNC, 4)", report.format("pass"), "None")):
             program = ATTEMPT + f"""
 import os, sys, time
