@@ -1,4 +1,4 @@
-"""Repeats the bugs of Raft libraries on the manual's page of findings without the simulator.
+"""Repeats the bugs of Raft libraries and of Galera on the manual's page of findings without the simulator.
 
 Usage: cluster_confirmations_test.py PAWL_SIM [TEST...]. `ci/test findings` installs the servers, and runs this. Each
 test has a network namespace of its own, with nothing but loopback addresses.
@@ -9,6 +9,8 @@ import contextlib
 import ctypes
 import json
 import os
+import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -23,6 +25,7 @@ CLONE_NEWNET = 0x40000000
 MEMBERS = (1, 2, 3)
 PORT = 23000
 WRITTEN = {200, 204}
+READ_ROWS = "select v from test.t"
 
 
 class ClusterTest(NativeTest):
@@ -194,6 +197,86 @@ class Truncation(ClusterTest):
 
     def test_dqlite(self):
         self.check_a_kill("dqlite")
+
+
+class Galera(ClusterTest):
+    def start_member(self, member):
+        """Starts it as Debian's service does. Only the very first start founds a cluster."""
+        place, port = self.directory / str(member), PORT + 10 * member
+        peers = ",".join(f"127.0.0.1:{PORT + 10 * it + 1}" for it in MEMBERS)
+        config = self.directory / f"{member}.cnf"
+        config.write_text(f"""[mysqld]
+            user = nobody
+            datadir = {place}
+            socket = {place}.sock
+            port = {port}
+            log_error = {place}.log
+            binlog_format = ROW
+            innodb_log_file_size = 8M
+            wsrep_on = ON
+            wsrep_provider = /usr/lib/galera/libgalera_smm.so
+            wsrep_cluster_address = gcomm://{peers}
+            wsrep_node_address = 127.0.0.1:{port + 1}
+            wsrep_sst_receive_address = 127.0.0.1:{port + 3}""")
+        command = f"mariadbd --defaults-file={config}"
+        if place.exists():
+            subprocess.run([*command.split(), "--wsrep-recover"], env=self.environment_of("galera"), check=True,
+                           capture_output=True)
+            command += " --wsrep-start-position=" + re.findall(r"Recovered position: (\S+)", self.log(member))[-1]
+        else:
+            subprocess.run(f"mariadb-install-db --no-defaults --datadir={place} --user=nobody --innodb-log-file-size=8M"
+                           .split(), env=self.environment_of("galera"), check=True, capture_output=True)
+            command += " --wsrep-new-cluster" if member == 1 else ""
+        return self.start("galera", command)
+
+    def log(self, member):
+        return (self.directory / f"{member}.log").read_text()
+
+    def sql(self, member, statement):
+        """Returns None if the statement fails."""
+        client = subprocess.run(["mariadb", "--no-defaults", "-N", "-S", self.directory / f"{member}.sock", "-e",
+                                 f"set wsrep_sync_wait = 1; {statement}"], capture_output=True, text=True)
+        return client.stdout.split() if client.returncode == 0 else None
+
+    def status(self, member, name):
+        return (self.sql(member, f"show status like 'wsrep_{name}'") or [None, None])[1]
+
+    def leave_the_first_member_behind(self):
+        for directory in self.directory, self.scratch:
+            shutil.chown(directory, "nobody")
+        servers = {}
+        for member in MEMBERS:
+            servers[member] = self.start_member(member)
+            self.until(lambda: self.status(member, "local_state_comment") == "Synced")
+        self.assertEqual([], self.sql(1, "create table test.t (v int primary key); insert into test.t values (1)"))
+        servers[1].send_signal(signal.SIGSTOP)
+        self.until(lambda: self.status(2, "cluster_size") == "2")
+        self.assertEqual([], self.sql(2, "insert into test.t values (2)"))
+        self.assertEqual(["1", "2"], self.sql(3, READ_ROWS))
+        return servers
+
+    def check_all_lose_the_second_row(self, servers):
+        """Each of the others aborts when it meets the older state, and its next start copies that state."""
+        self.until(lambda: self.sql(1, READ_ROWS) == ["1"])
+        for member in 3, 2:
+            servers[member].wait(120)
+            self.assertIn("Reversing history", self.log(member))
+            # The events of the lost history in its cache would make the transfer fail.
+            (self.directory / f"{member}/galera.cache").unlink()
+            self.start_member(member)
+            self.until(lambda: self.sql(member, READ_ROWS) == ["1"])
+
+    def test_both_others_restart(self):
+        servers = self.leave_the_first_member_behind()
+        for member in 2, 3:
+            servers[member].kill()
+            servers[member].wait()
+        servers[1].send_signal(signal.SIGCONT)
+        self.until(lambda: self.status(1, "cluster_size") == "1")
+        servers[2] = self.start_member(2)
+        self.until(lambda: self.status(1, "cluster_size") == "2")
+        servers[3] = self.start_member(3)
+        self.check_all_lose_the_second_row(servers)
 
 
 class FailedWrite(ClusterTest, FailingDiskTest):

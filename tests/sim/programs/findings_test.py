@@ -32,6 +32,7 @@ VERDICTS = {
     "dqlite-segment": "unexpected closed segment",
     "duckdb-checkpoint": "Corrupt database file",
     "duckdb-full-disk": "not enough data in file",
+    "galera-stale-member": "is lost: .* but the final read of c1 does not contain it",
     "minio-rename": "not linearizable.* lost the rename of .*xl.meta",
     "mongodb-majority": "not linearizable.* lost bytes .* of db/journal/",
     "mysql-doublewrite": "corruption in the InnoDB tablespace.* fdatasync of db/d/t",
