@@ -1,6 +1,7 @@
 #include "sim/cli/verbs.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -163,7 +165,11 @@ class Campaign {
     report_.was_interrupted = is_interrupted();
     report_.cost.wall = Clock::now() - begin;
     report_.cost.processor = cpu_time_with_workers() - processor_begin;
-    if (untold_ > 0) fmt::print(asked_.out, "... and {} more\n", untold_);
+    if (untold_ > 0)
+      fmt::print(asked_.out, "... and {} more{}\n", untold_,
+                 untold_seeds_.empty()
+                     ? ""
+                     : fmt::format("; seeds with violations include {}", fmt::join(untold_seeds_, ", ")));
     report_.command_warnings = warnings_so_far();
     if (!saved_failure_note_.empty()) report_.command_warnings.push_back(saved_failure_note_);
     return std::move(report_);
@@ -392,10 +398,12 @@ class Campaign {
     const bool is_examined = is_kept && !is_nondeterministic(result);
     const EvidencePlace place = place_of(
         invocation, result.seed, {asked_.evidence.folder, !is_examined || asked_.evidence.is_unwanted});
-    if (bad.is_known() || (result.violation ? violations_ : others_)++ < kToldMax || is_kept)
+    if (bad.is_known() || (result.violation ? violations_ : others_)++ < kToldMax || is_kept) {
       tell_verdict(asked_.out, with_evidence(invocation, place), result, !place.is_unwanted);
-    else
+    } else {
       ++untold_;
+      if (result.violation && violations_ <= kBadRunsListedMax) untold_seeds_.insert(result.seed);
+    }
     if (is_examined) {
       bad.evidence =
           evidence ? tell_evidence(asked_.out, *evidence, place)
@@ -425,6 +433,7 @@ class Campaign {
   std::uint64_t violations_ = 0;
   std::uint64_t others_ = 0;
   std::uint64_t untold_ = 0;
+  std::set<std::uint64_t> untold_seeds_;
   std::optional<std::uint64_t> seed_to_report_;
   /// By kind_of_failure().
   std::map<std::string, std::uint64_t> kept_;

@@ -92,6 +92,11 @@ class Quick(Handles):
                  says="has changed.*\nnote: A run close to it does")
         self.sim("replay s.textproto --expect assertion", code=64, says="copy it from the command")
 
+    def test_a_campaign_names_the_seeds_whose_violations_it_does_not_show(self):
+        self.scenario('action { command: "true" } check { command: "false" }')
+        self.sim("run s.textproto --runs 13 --keep-going --no-evidence --jobs 1", code=1,
+                 says="and 3 more; seeds with violations include 11, 12, 13\n")
+
     def test_a_damaged_record_is_refused(self):
         path = self.directory / "failure" / "failure.json"
         path.parent.mkdir()
