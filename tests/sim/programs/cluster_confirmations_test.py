@@ -19,6 +19,7 @@ import time
 sys.dont_write_bytecode = True
 
 from confirmations_test import FailingDiskTest, NativeTest, curl  # noqa: E402
+from findings_test import FINDINGS, UNSTABLE_MODULES  # noqa: E402
 from harness import main  # noqa: E402
 
 CLONE_NEWNET = 0x40000000
@@ -197,6 +198,66 @@ class Truncation(ClusterTest):
 
     def test_dqlite(self):
         self.check_a_kill("dqlite")
+
+
+class PySyncObj(ClusterTest):
+    def start_member(self, member):
+        place = self.directory / str(member)
+        place.mkdir(exist_ok=True)
+        # The members share one machine, so each needs addresses of its own.
+        source = (FINDINGS / "published/common/pysyncobj_server.py").read_text()
+        source = source.replace('("", 8000)', f'("127.0.0.{member}", {PORT})').replace(":7000", "")
+        peers = {it: f"127.0.0.1:{PORT + it}" for it in MEMBERS}
+        server = subprocess.Popen([sys.executable, "-c", source], cwd=place, env={
+            "PYTHONPATH": UNSTABLE_MODULES, "HOST": peers[member], "PEERS": ",".join(peers.values())})
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        return server
+
+    def adds(self, member, element):
+        return self.call(member, "add", "-d", element)[0] == 200
+
+    def catches_up(self, missed_count):
+        """Returns whether a former leader does, after it has missed that many elements of 8 KB."""
+        servers = {}
+
+        def kill(*members):
+            for member in members:
+                servers[member].kill()
+                servers[member].wait()
+        # Only the leader stores an entry while it is alone. So this is repeated until the first member has led.
+        for attempt in range(30):
+            servers = {member: self.start_member(member) for member in MEMBERS}
+            self.until(lambda: self.adds(1, "first"))
+            kill(2, 3)
+            self.assertFalse(self.adds(1, f"never committed {attempt}"))
+            kill(1)
+            if f"never committed {attempt}".encode() in (self.directory / "1/journal").read_bytes():
+                break
+        else:
+            self.fail("the first member never led")
+        servers |= {member: self.start_member(member) for member in (2, 3)}
+        for number in range(missed_count):
+            self.until(lambda: self.adds(2, f"{number:04}" * 2000))
+        # After another election, the leader must search for the end of the common log.
+        kill(2, 3)
+        servers |= {member: self.start_member(member) for member in (2, 3)}
+        self.until(lambda: self.adds(2, "second"))
+        servers[1] = self.start_member(1)
+        deadline = time.monotonic() + 30
+        while time.monotonic() < deadline:
+            if self.adds(1, "last"):
+                return True
+            time.sleep(0.2)
+        self.assertIsNone(servers[1].poll())
+        self.assertTrue(self.adds(2, "the others serve"))
+        return False
+
+    def test_a_member_that_has_missed_little_catches_up(self):
+        self.assertTrue(self.catches_up(2))
+
+    def test_a_member_that_has_missed_several_batches_does_not(self):
+        self.assertFalse(self.catches_up(20))
 
 
 class Galera(ClusterTest):

@@ -43,6 +43,7 @@ VERDICTS = {
     "postgresql-recovery": "not yet accepting connections",
     "proper-lockfile-release": "a lock that is not stale has one holder.* is broken",
     "proper-lockfile-stale": "a lock that is not stale has one holder.* is broken",
+    "pysyncobj-catch-up": "n2 served none of .* although it served before",
     "seaweedfs-index": r"not linearizable.* lost bytes \d+ to \d+ of 1.idx",
     "seaweedfs-repair": "volume 1 is read only",
     "seaweedfs-volume": "read nil after the write.* lost bytes 0 to 7 of 1.dat",
