@@ -15,6 +15,8 @@ if [ "$1" = replace ]; then
   old=$(echo "$members" | grep //n3: | cut -d, -f1)
   [ -z "$old" ] || etcdctl member remove "$old"
   echo "$members" | grep -q //n4: || etcdctl member add n4 --peer-urls http://n4:2380
+  # The new member exits if it asks a peer that has not yet applied the change.
+  for peer in n1 n2; do etcdctl --endpoints "$peer:2379" member list | grep -q //n4:; done
   exit
 fi
 third=n3 state=new
