@@ -33,8 +33,10 @@ struct SavedFailure {
   std::optional<std::string> about{};
   std::set<std::string> faults{};
 
+  /// A kind that names no cause stands for any cause.
   bool matches(const Violation& violation) const {
-    return violation.oracle == oracle && (!about || *about == single_line(failure_of(violation).about));
+    const std::string kind = single_line(failure_of(violation).about);
+    return violation.oracle == oracle && (!about || kind == *about || kind.starts_with(*about + " after "));
   }
 };
 

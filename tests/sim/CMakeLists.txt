@@ -94,8 +94,7 @@ external_test(sim_mounts_test own_files_test.py sim Mounts)
 set_tests_properties(sim_compose_test sim_services_test sim_mounts_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT_MODIFICATION
                      PATH=path_list_prepend:${CMAKE_SOURCE_DIR}/build/servers/docker-compose/bin)
 external_test(sim_containers_campaign containers_test.py campaign Sources)
-external_test(sim_failures_test failures_test.py sim Quick Minimal.test_faults_of_a_server
-              Minimal.test_an_exit_with_another_error_is_no_smaller_failure)
+external_test(sim_failures_test failures_test.py sim Quick Minimal.test_faults_of_a_server)
 external_test(sim_failures_campaign failures_test.py campaign Slow Minimal)
 external_test(sim_inspection_test inspection_test.py sim Quick)
 external_test(sim_inspection_campaign inspection_test.py campaign Slow)

@@ -425,9 +425,7 @@ void Host::judge_exit(const ProcessOutput& output) {
   }
   has_ended_ = true;
   Violation violation = violation_of_host(setup_, record_, kCrashRule.name, output.end);
-  // A server has one exit status for many causes, so its last error tells them apart.
-  if (output.exit_code > 0 && !record_.recent_errors.empty())
-    violation.about += " after " + without_number_words(record_.recent_errors.back());
+  if (output.exit_code > 0) add_cause(violation, record_.last_error_or_line());
   if (output.exit_code == 0 && output.has_left_processes)
     violation.advice = "it seems to have gone into the background, but a server must stay in the foreground";
   fail_at_end({Obligation::Kind::Server}, std::move(violation));
@@ -442,6 +440,7 @@ void Host::count_restart(const ProcessOutput& output) {
 
 void Host::fail_by_exit(Obligation obligation, const std::string& what) {
   Violation violation = violation_of_host(setup_, record_, kExitStatusRule.name, what);
+  add_cause(violation, record_.last_error_or_line());
   violation.values = values_named_in(fmt::format("{}", fmt::join(record_.recent_log, " | ")));
   fail_at_end(std::move(obligation), std::move(violation));
 }

@@ -51,6 +51,15 @@ Violation violation_of_host(const HostSetup& host, const HostRecord& record, std
           .gaps = record.gaps.text()};
 }
 
+void add_cause(Violation& violation, const std::string& line) {
+  if (line.empty()) return;
+  // A list of values has fewer numbers in a smaller run.
+  std::string cause = without_number_words(line);
+  for (std::size_t at = cause.find("# #"); at != std::string::npos; at = cause.find("# #", at))
+    cause.erase(at, 2);
+  violation.about += " after " + cause;
+}
+
 Obligation command_obligation(const HostSetup& host) {
   return {host.role == HostSetup::Role::Driver ? Obligation::Kind::Driver : Obligation::Kind::Command,
           host.name};
@@ -69,6 +78,12 @@ void HostRecord::add_recent(const std::string& line) {
 
 void HostRecord::keep_line(const std::string& line) {
   if (log.size() < kKeptLogBytesMax) log += line + '\n';
+}
+
+std::string HostRecord::last_error() const { return recent_errors.empty() ? "" : recent_errors.back(); }
+
+std::string HostRecord::last_error_or_line() const {
+  return recent_errors.empty() && !recent_log.empty() ? recent_log.back() : last_error();
 }
 
 std::string HostRecord::last_words() const {

@@ -141,12 +141,15 @@ void RunPhases::fail_late_server(std::uint32_t server) {
   const char* const what = phase_ == Phase::Starting      ? "did not become ready"
                            : state.has_exited_after_fault ? "kept exiting, and did not become ready again"
                                                           : "did not become ready again";
-  fail_member(server, lateness(server, oracle::kRecovery, what, time_of(run_.cluster.hosts[server])));
+  Violation violation = lateness(server, oracle::kRecovery, what, time_of(run_.cluster.hosts[server]));
+  add_cause(violation, state.last_error());
+  fail_member(server, std::move(violation));
 }
 
 void RunPhases::fail_unhealthy(std::uint32_t server) {
   Violation violation = violation_of_host(run_.cluster.hosts[server], run_.hosts[server], oracle::kRecovery,
                                           "did not become ready");
+  add_cause(violation, run_.hosts[server].last_error());
   violation.detail += " before its health check had used up its retries, so `docker compose up` would fail";
   fail_member(server, std::move(violation));
 }

@@ -153,9 +153,36 @@ class Minimal(ImageTest):
         self.check_faults("server")
 
     def test_an_exit_with_another_error_is_no_smaller_failure(self):
-        serve = json.dumps("[ $PAWL_START = 1 ] || { echo error: file $$ is torn; exit 1; };"
-                           " busybox httpd -p 80 -h /; sleep 1; echo error: the licence has expired; exit 1")
-        self.scenario(f'server {{ hosts: "db" command: {serve} }}', LOAD.replace("orders.sh", "etc/group"), KILLS)
+        # The first start of the server serves `first`, and each later one does not.
+        server = "mkdir -p w; rm -f w/first; [ $PAWL_START != 1 ] || : > w/first; exec busybox httpd -f -p 80 -h w"
+        server = f'server {{ hosts: "db" command: {json.dumps(server)} }}'
+        load = LOAD.replace("orders.sh", "first")
+        for prefix in "error: ", "":
+            torn, expired = f"echo {prefix}file $$ is torn", f"echo {prefix}the licence has expired"
+            ends = f"&& {expired} || {torn}; exit 1"
+            asks = json.dumps(f"sleep 3; busybox wget -qO /dev/null db/first 2> /dev/null {ends}")
+            exits = json.dumps(f"[ $PAWL_START = 1 ] || {{ {torn}; exit 1; }};"
+                               f" busybox httpd -p 80 -h /; sleep 1; {expired}; exit 1")
+            programs = {
+                "server": f'server {{ hosts: "db" command: {exits} }} {load}',
+                "driver": f"{server} driver {{ command: {asks} }}",
+                "check": f"{server} {load} check {{ command: {asks} }}",
+                "action": f'{server} {load} action {{ host: "db" at_ms: 900 command: "test -e w/first {ends}" }}',
+            }
+            for kind, program in programs.items():
+                with self.subTest(kind, prefix=prefix):
+                    self.check_cause(program)
+
+    def test_a_failed_start_with_another_error_is_no_smaller_failure(self):
+        start = json.dumps("[ $PAWL_START != 1 ] || { : > ready; exec sleep 999; }; rm -f ready;"
+                           " [ $PAWL_START = 2 ] && echo error: the licence has expired || echo error: a file is torn;"
+                           " exec sleep 999")
+        self.scenario(f'server {{ hosts: "db" command: {start} ready {{ command: "test -e ready" }} }}', LOAD, KILLS,
+                      faults_ms=3000)
+        self.sim("minimize s.textproto --runs 20 --jobs 1 --no-evidence", code=1, says="The run has 2 faults")
+
+    def check_cause(self, program):
+        self.scenario(program, KILLS)
         output = self.sim("minimize s.textproto --runs 20 --jobs 1 --no-evidence", code=1, says="The run has 1 fault")
         self.assertIn("is torn", output)
         self.assertNotIn("licence", output)
