@@ -16,6 +16,8 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <fstream>
+#include <limits>
 #include <new>
 #include <system_error>
 #include <utility>
@@ -88,6 +90,24 @@ std::chrono::nanoseconds cpu_time_of(pid_t process) {
   if (process == 0 || clock_getcpuclockid(process, &clock) != 0 || clock_gettime(clock, &time) != 0)
     return {};
   return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+/// Returns the CPU time of a process's children, both of those that it has reaped and of the others.
+std::chrono::nanoseconds cpu_time_of_children(pid_t process) {
+  constexpr int kFieldsBeforeTimes = 13;
+  std::ifstream status(fmt::format("/proc/{}/stat", process));
+  // The fields are counted from the end of the program's name, which may contain spaces.
+  status.ignore(std::numeric_limits<std::streamsize>::max(), ')');
+  std::string skipped;
+  for (int field = 0; field < kFieldsBeforeTimes; ++field) status >> skipped;
+  std::int64_t user_ticks = 0;
+  std::int64_t system_ticks = 0;
+  status >> user_ticks >> system_ticks;
+  auto time =
+      std::chrono::nanoseconds(std::chrono::seconds(1)) / sysconf(_SC_CLK_TCK) * (user_ticks + system_ticks);
+  std::ifstream children(fmt::format("/proc/{0}/task/{0}/children", process));
+  for (pid_t child = 0; children >> child;) time += cpu_time_of(child);
+  return time;
 }
 
 /// Samples the CPU time of the child that a worker is waiting for.
@@ -174,9 +194,8 @@ void Worker::serve() noexcept {
   send_packet(socket_, Packet::Kind::Started, getpid());
   g_own_heartbeat = heartbeat_;
   while (receive_packet(socket_).kind == Packet::Kind::Run) {
-    const auto children_before = children_cpu_time();
     job_(log_.take(), log_, *heartbeat_);
-    heartbeat_->children_cpu_ns = (children_cpu_time() - children_before).count();
+    heartbeat_->children_cpu_ns = children_cpu_time().count();
     std::fflush(nullptr);
     send_packet(socket_, Packet::Kind::Done);
   }
@@ -194,22 +213,24 @@ Worker::Outcome Worker::run(std::string_view request, const Limits& limits) {
       throw std::system_error(started.kind == Packet::Kind::Failed ? started.value : ECHILD,
                               std::generic_category(), "starting a worker");
     worker_ = started.value;
+    heartbeat_->children_cpu_ns = 0;
   }
   heartbeat_->steps = 0;
   heartbeat_->running_child = 0;
   heartbeat_->has_children = heartbeat_->is_child_endless = heartbeat_->is_waiting_for_user = false;
   heartbeat_->child_activity = {};
   heartbeat_->remedy = {};
-  heartbeat_->children_cpu_ns = 0;
   log_.append(request);
-  const auto cpu_before = cpu_time();
+  const auto cpu_before = cpu_time() + std::chrono::nanoseconds(heartbeat_->children_cpu_ns);
   send_packet(socket_, Packet::Kind::Run);
 
   Outcome outcome;
   const bool is_abandoned = !wait_for_job(limits, outcome);
   outcome.has_timed_out = is_abandoned && !outcome.was_stopped;
-  outcome.cpu_time =
-      std::max(cpu_time(), cpu_before) - cpu_before + std::chrono::nanoseconds(heartbeat_->children_cpu_ns);
+  // A job that is abandoned reports nothing, and leaves its programs running.
+  const auto of_children =
+      is_abandoned ? cpu_time_of_children(worker_) : std::chrono::nanoseconds(heartbeat_->children_cpu_ns);
+  outcome.cpu_time = std::max(cpu_time() + of_children, cpu_before) - cpu_before;
   if (is_abandoned) kill(worker_, SIGKILL);
   const Packet end = is_abandoned ? receive_death(socket_) : receive_packet(socket_);
   if (outcome.has_timed_out) outcome.child_activity = heartbeat_->child_activity.data();

@@ -34,7 +34,7 @@ struct Heartbeat {
   std::array<char, 1024> child_activity{};
   /// This comes from note_remedy. Its last byte stays 0, so it may be read at any time.
   std::array<char, 512> remedy{};
-  /// The CPU time of the processes that this job started and reaped.
+  /// The CPU time of the processes that the worker had reaped at the end of its last job.
   std::atomic<std::int64_t> children_cpu_ns = 0;
 };
 

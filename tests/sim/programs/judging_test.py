@@ -5,7 +5,11 @@ Usage: judging_test.py PAWL_SIM [TEST...]
 """
 
 import dataclasses
+import contextlib
+import ctypes
 import json
+import os
+import re
 import resource
 import shlex
 import subprocess
@@ -127,6 +131,27 @@ class Slow(Table):
         subprocess.run(computes("5e6"), shell=True, check=True)
         self.check([Row("it takes three timeouts", PASS, start=computes("5e6"), kinds=kinds,
                         flags=f"--step-timeout {max(0.05, (cpu_seconds() - before) / 3):.2f}")], kinds)
+
+    def test_the_cpu_time_of_an_abandoned_run_is_counted(self):
+        def cpu_seconds():
+            with contextlib.suppress(ChildProcessError):
+                while True:
+                    os.wait()
+            return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+
+        # The programs of an abandoned run lose their parent, and this process must inherit them to see their time.
+        prctl, set_child_subreaper = ctypes.CDLL(None).prctl, 36
+        prctl(set_child_subreaper, 1)
+        self.addCleanup(prctl, set_child_subreaper, 0)
+        self.image()
+        for kind in ALL_KINDS:
+            with self.subTest(kind):
+                self.write_scenario(kind, Row("", UNKNOWN, start=f"{computes('2e5')}; {computes('1e18')}"))
+                before = cpu_seconds()
+                output = self.sim("run s.textproto --no-evidence --holds 0 --rerun-every 0 --step-timeout 0.2",
+                                  code=UNKNOWN)
+                reported = float(re.search(r"\(([\d.]+) s of processor", output)[1])
+                self.assertAlmostEqual(reported / (cpu_seconds() - before), 1, delta=0.2)
 
     def test_a_long_computation_passes(self):
         self.check_a_long_computation(ALL_KINDS)
