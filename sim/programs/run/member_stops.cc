@@ -54,7 +54,9 @@ bool MemberStops::begin() {
 }
 
 bool MemberStops::advance() {
-  if (stage_ == Stage::Settling && run_.now() >= stage_began_ + kSettlingTime) stop_next();
+  if (stage_ == Stage::Settling &&
+      run_.now() >= stage_began_ + (is_second_try_ ? run_.times.recovery : kSettlingTime))
+    stop_next();
   if (stage_ == Stage::Stopping && (run_.cluster.nodes || !is_ready())) {
     run_.service.begin_demand(run_.now());
     enter(Stage::Down);
@@ -73,8 +75,8 @@ void MemberStops::enter(Stage stage) {
 void MemberStops::stop_next() {
   PAWL_CHECK(!waiting_.empty());
   const std::vector<std::uint32_t> leaders = run_.leaders.leaders();
-  const auto next = std::ranges::min_element(
-      waiting_, {}, [&](std::uint32_t server) { return std::ranges::count(leaders, server); });
+  const auto leads = [&](std::uint32_t server) { return std::ranges::count(leaders, server); };
+  const auto next = is_second_try_ ? waiting_.begin() : std::ranges::min_element(waiting_, {}, leads);
   current_ = *next;
   waiting_.erase(next);
   run_.record.add(StruckFault{StruckFault::Source::Action, run_.now(), "",
@@ -87,10 +89,17 @@ void MemberStops::await_service() {
   const Duration time = nanoseconds(run_.times.recovery.ns / (is_trial ? kTrialTimeDivisor : 1));
   if (run_.service.is_demand_met(run_.now())) {
     ++borne_count_;
+    is_second_try_ = false;
     return enter(Stage::Returning);
   }
   if (run_.now() < stage_began_ + time) return;
-  if (const std::string failures = run_.service.unmet_demand(); !failures.empty())
+  const std::string failures = run_.service.unmet_demand();
+  if (!failures.empty() && !is_trial && !is_second_try_) {
+    is_second_try_ = true;
+    waiting_.insert(waiting_.begin(), current_);
+    return enter(Stage::Returning);
+  }
+  if (!failures.empty())
     run_.record.fail({Obligation::Kind::Service},
                      {.oracle = std::string(oracle::kRecovery),
                       .detail = fmt::format("without faults the cluster bears the loss of any member, but "

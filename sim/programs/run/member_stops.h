@@ -4,6 +4,9 @@
 //
 // Invariants:
 // - At most one member is stopped, and the next one only after it is ready again.
+// - The others are accused only at the second stop of a member, before which all have had the time for
+// recovery
+//   to rejoin.
 // - A member that leads is stopped after all others, because a failover may repair a follower.
 
 #include <cstdint>
@@ -54,6 +57,8 @@ class MemberStops {
   Stage stage_ = Stage::Settling;
   SimTime stage_began_;
   bool has_news_ = false;
+  /// The others have not served during the first stop of the current member.
+  bool is_second_try_ = false;
 };
 
 }  // namespace pawl::sim::external

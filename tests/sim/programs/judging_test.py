@@ -197,6 +197,11 @@ class Members(ImageTest):
                 self.campaign(kind, "unanimous")
                 self.campaign(kind, "broken", 'may_stay_passive: "n2"')
 
+    def test_a_member_may_take_the_time_for_recovery_to_rejoin(self):
+        for kind in "node", "server":
+            with self.subTest(kind):
+                self.campaign(kind, "slow", flags="--seed 3 --rerun-every 0")
+
     def test_no_member_is_stopped_after_a_removal_or_without_faults(self):
         self.campaign("server", "sound", 'action { host: "n1" at_ms: 100 removes: "n1" }')
         self.campaign("server", "broken", flags="--seed 3 --nemesis none")

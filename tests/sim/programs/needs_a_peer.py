@@ -1,9 +1,10 @@
 """One of three members, each of which serves a call once another member has confirmed it.
 
-Usage: needs_a_peer.py node|server sound|broken|unanimous
+Usage: needs_a_peer.py node|server sound|broken|slow|unanimous
 
-A `broken` n2 confirms nothing after a restart, but still serves with the help of both others. A `unanimous` member
-always needs both others. A node keeps its registers in the service lin-kv, and a server makes unique IDs.
+A `broken` n2 confirms nothing after a restart, but still serves with the help of both others. A `slow` n2 is the same
+until it serves such a call after ten seconds. A `unanimous` member always needs both others.
+A node keeps its registers in the service lin-kv, and a server makes unique IDs.
 """
 
 import json
@@ -11,12 +12,23 @@ import os
 import socket
 import sys
 import threading
+import time
 
 KIND, MODE = sys.argv[1:]
 HOST = os.environ["HOST"]
 PEERS = sorted({"n0", "n1", "n2"} - {HOST})
-IS_OUT = MODE == "broken" and HOST == "n2" and os.environ["PAWL_START"] != "1"
-NEEDED = 2 if IS_OUT or MODE == "unanimous" else 1
+STARTED_AT = time.monotonic()
+is_out = MODE in ("broken", "slow") and HOST == "n2" and os.environ["PAWL_START"] != "1"
+
+
+def needed():
+    return 2 if is_out or MODE == "unanimous" else 1
+
+
+def note_service():
+    global is_out
+    if MODE == "slow" and time.monotonic() > STARTED_AT + 10:
+        is_out = False
 
 
 def run_node():
@@ -33,11 +45,12 @@ def run_node():
             calls[number], confirmations[number] = message, 0
             for peer in PEERS:
                 send(peer, {"type": "confirm", "call": number})
-        elif body["type"] == "confirm" and not IS_OUT:
+        elif body["type"] == "confirm" and not is_out:
             send(sender, {**body, "type": "confirmed"})
         elif body["type"] == "confirmed" and body["call"] in calls:
             confirmations[body["call"]] += 1
-            if confirmations[body["call"]] == NEEDED:
+            if confirmations[body["call"]] == needed():
+                note_service()
                 send("lin-kv", {**calls[body["call"]]["body"], "msg_id": body["call"]})
         elif call := calls.pop(body.get("in_reply_to"), None):
             send(call["src"], {**body, "in_reply_to": call["body"]["msg_id"]})
@@ -46,8 +59,10 @@ def run_node():
 def confirm_calls():
     port = socket.socket(type=socket.SOCK_DGRAM)
     port.bind(("", 81))
-    while not IS_OUT:
-        port.sendto(*port.recvfrom(9))
+    while True:
+        request = port.recvfrom(9)
+        if not is_out:
+            port.sendto(*request)
 
 
 def run_server():
@@ -60,8 +75,9 @@ def run_server():
                 port.settimeout(0.05)
                 for peer in PEERS:
                     port.sendto(b"?", (peer, 81))
-                for _ in range(NEEDED):
+                for _ in range(needed()):
                     port.recv(9)
+                note_service()
                 link.sendall(json.dumps({"type": "ok", "value": os.urandom(8).hex()}).encode() + b"\n")
         except OSError:
             continue
