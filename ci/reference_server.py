@@ -17,7 +17,7 @@ from reference_markdown import SourceError, code, code_list, paragraphs, prose, 
 # The values of these labels depend on the cluster, its flags or the build.
 OPEN_LABELS = {"cluster_name", "group", "limit", "member", "revision", "version"}
 # A single node has no sample of these.
-UNSAMPLED_LABELS = {"pawl_clock_offset_seconds": ["member"]}
+UNSAMPLED_LABELS = {"pawl_clock_offset_seconds": ["member"], "pawl_zone_groups_at_risk": ["zone", "cause"]}
 # A parameter that this many routes share is described once.
 SHARED_BY = 10
 PARAMETER_HEADER = ("Parameter", "In", "Type", "Meaning")
@@ -72,7 +72,7 @@ def label_table(page: str) -> str:
     metrics: dict[tuple[str, str], list[str]] = {}
     for name in sorted(metric_names(page)):
         for label, values in labels_of(name, page).items():
-            if label not in OPEN_LABELS:
+            if values and label not in OPEN_LABELS:
                 metrics.setdefault((code(label), code_list(sorted(set(values)))), []).append(name)
     return table(("Metric", "Label", "Values"), ((code_list(names), *label) for label, names in metrics.items()))
 
