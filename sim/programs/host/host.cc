@@ -425,7 +425,7 @@ void Host::judge_exit(const ProcessOutput& output) {
   }
   has_ended_ = true;
   Violation violation = violation_of_host(setup_, record_, kCrashRule.name, output.end);
-  if (output.exit_code > 0) add_cause(violation, record_.last_error_or_line());
+  if (output.exit_code > 0) add_cause_of_exit(violation, record_);
   if (output.exit_code == 0 && output.has_left_processes)
     violation.advice = "it seems to have gone into the background, but a server must stay in the foreground";
   fail_at_end({Obligation::Kind::Server}, std::move(violation));
@@ -440,7 +440,7 @@ void Host::count_restart(const ProcessOutput& output) {
 
 void Host::fail_by_exit(Obligation obligation, const std::string& what) {
   Violation violation = violation_of_host(setup_, record_, kExitStatusRule.name, what);
-  add_cause(violation, record_.last_error_or_line());
+  add_cause_of_exit(violation, record_);
   violation.values = values_named_in(fmt::format("{}", fmt::join(record_.recent_log, " | ")));
   fail_at_end(std::move(obligation), std::move(violation));
 }

@@ -39,6 +39,14 @@ std::string template_advice(const HostSetup& host, const HostRecord& record) {
   return {};
 }
 
+void add_cause(Violation& violation, const std::string& line) {
+  std::string cause = without_number_words(line);
+  // A list of values has fewer numbers in a smaller run.
+  for (std::size_t at = cause.find("# #"); at != std::string::npos; at = cause.find("# #", at))
+    cause.erase(at, 2);
+  if (!cause.empty()) violation.about += " after " + cause;
+}
+
 }  // namespace
 
 Violation violation_of_host(const HostSetup& host, const HostRecord& record, std::string_view oracle,
@@ -51,13 +59,15 @@ Violation violation_of_host(const HostSetup& host, const HostRecord& record, std
           .gaps = record.gaps.text()};
 }
 
-void add_cause(Violation& violation, const std::string& line) {
-  if (line.empty()) return;
-  // A list of values has fewer numbers in a smaller run.
-  std::string cause = without_number_words(line);
-  for (std::size_t at = cause.find("# #"); at != std::string::npos; at = cause.find("# #", at))
-    cause.erase(at, 2);
-  violation.about += " after " + cause;
+void add_last_error(Violation& violation, const HostRecord& record) {
+  if (!record.recent_errors.empty()) add_cause(violation, record.recent_errors.back());
+}
+
+void add_cause_of_exit(Violation& violation, const HostRecord& record) {
+  add_last_error(violation, record);
+  // The last error may be a warning from the start, and the last line may be the same after any error.
+  if (!record.recent_log.empty() && !looks_like_error(record.recent_log.back()))
+    add_cause(violation, record.recent_log.back());
 }
 
 Obligation command_obligation(const HostSetup& host) {
@@ -78,12 +88,6 @@ void HostRecord::add_recent(const std::string& line) {
 
 void HostRecord::keep_line(const std::string& line) {
   if (log.size() < kKeptLogBytesMax) log += line + '\n';
-}
-
-std::string HostRecord::last_error() const { return recent_errors.empty() ? "" : recent_errors.back(); }
-
-std::string HostRecord::last_error_or_line() const {
-  return recent_errors.empty() && !recent_log.empty() ? recent_log.back() : last_error();
 }
 
 std::string HostRecord::last_words() const {

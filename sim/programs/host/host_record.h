@@ -44,9 +44,6 @@ struct HostRecord {
 
   void add_recent(const std::string& line);
   void keep_line(const std::string& line);
-  /// These two are empty if there is no such line.
-  std::string last_error() const;
-  std::string last_error_or_line() const;
   /// Such as `; its last errors: TEXT; it last printed: TEXT`.
   std::string last_words() const;
 };
@@ -55,9 +52,10 @@ struct HostRecord {
 /// identifies the failure.
 Violation violation_of_host(const HostSetup& host, const HostRecord& record, std::string_view oracle,
                             const std::string& what);
-/// One exit status, or one failed start, can have many causes. This makes a line of the host's log part of
-/// what identifies the failure. An empty line adds nothing.
-void add_cause(Violation& violation, const std::string& line);
+/// One failed start, or one exit status, can have many causes. These two add lines of the host's log to what
+/// identifies the failure.
+void add_last_error(Violation& violation, const HostRecord& record);
+void add_cause_of_exit(Violation& violation, const HostRecord& record);
 /// The obligation of the host's commands to end with status 0.
 Obligation command_obligation(const HostSetup& host);
 /// The obligation of all logs not to contain this text of `fail_on_log`.

@@ -117,7 +117,7 @@ void MemberStops::await_return() {
     const HostSetup& host = run_.cluster.hosts[current_];
     Violation violation =
         violation_of_host(host, run_.hosts[current_], oracle::kRecovery, "did not become ready again");
-    add_cause(violation, run_.hosts[current_].last_error());
+    add_last_error(violation, run_.hosts[current_]);
     violation.detail += fmt::format(" within {} ms after a stop", in_ms(run_.times.recovery));
     run_.record.fail({Obligation::Kind::Member, host.name}, std::move(violation));
     waiting_.clear();

@@ -142,14 +142,14 @@ void RunPhases::fail_late_server(std::uint32_t server) {
                            : state.has_exited_after_fault ? "kept exiting, and did not become ready again"
                                                           : "did not become ready again";
   Violation violation = lateness(server, oracle::kRecovery, what, time_of(run_.cluster.hosts[server]));
-  add_cause(violation, state.last_error());
+  add_last_error(violation, state);
   fail_member(server, std::move(violation));
 }
 
 void RunPhases::fail_unhealthy(std::uint32_t server) {
   Violation violation = violation_of_host(run_.cluster.hosts[server], run_.hosts[server], oracle::kRecovery,
                                           "did not become ready");
-  add_cause(violation, run_.hosts[server].last_error());
+  add_last_error(violation, run_.hosts[server]);
   violation.detail += " before its health check had used up its retries, so `docker compose up` would fail";
   fail_member(server, std::move(violation));
 }

@@ -157,9 +157,9 @@ class Minimal(ImageTest):
         server = "mkdir -p w; rm -f w/first; [ $PAWL_START != 1 ] || : > w/first; exec busybox httpd -f -p 80 -h w"
         server = f'server {{ hosts: "db" command: {json.dumps(server)} }}'
         load = LOAD.replace("orders.sh", "first")
-        for prefix in "error: ", "":
+        for prefix in "error: ", "", "error: a harmless one; echo ":
             torn, expired = f"echo {prefix}file $$ is torn", f"echo {prefix}the licence has expired"
-            ends = f"&& {expired} || {torn}; exit 1"
+            ends = f"&& {{ {expired}; }} || {{ {torn}; }}; exit 1"
             asks = json.dumps(f"sleep 3; busybox wget -qO /dev/null db/first 2> /dev/null {ends}")
             exits = json.dumps(f"[ $PAWL_START = 1 ] || {{ {torn}; exit 1; }};"
                                f" busybox httpd -p 80 -h /; sleep 1; {expired}; exit 1")
