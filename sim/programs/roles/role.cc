@@ -91,18 +91,18 @@ void Role::reset_connections_with(HostId peer) {
 
 void Role::fail_syncs() {
   const std::vector<Loss> losses = host_.machine().fail_syncs();
-  record_losses(losses);
+  record_losses(losses, StruckFault::kOfFailedSync);
   for (const Loss& loss : losses) host_.note(loss.text);
 }
 
-void Role::record_losses(std::span<const Loss> losses) {
+void Role::record_losses(std::span<const Loss> losses, int suspicion) {
   for (const Loss& loss : losses)
     run_.record.add(StruckFault{.source = StruckFault::Source::Loss,
                                 .at = run_.now(),
                                 .text = setup_.name + ' ' + single_line(loss.text),
                                 .suspicion = loss.was_syncing ? 0
                                              : loss.is_minor  ? 1
-                                                              : 2,
+                                                              : suspicion,
                                 .file = loss.path.empty() ? "" : setup_.name + ' ' + loss.path});
 }
 

@@ -115,7 +115,8 @@ class Role {
   void kill_programs(Instant restart_at);
   void pass_history_events();
   void abandon_calls();
-  void record_losses(std::span<const Loss> losses);
+  /// A loss that the program could not rely on gets less than `suspicion`.
+  void record_losses(std::span<const Loss> losses, int suspicion = 2);
 };
 
 // The subclasses are private to their files.

@@ -71,11 +71,14 @@ FaultList last_faults_at_sites(std::span<const StruckFault> faults, const Violat
 }
 
 std::string losses_sentence(const FaultList& losses) {
-  // One file with many lost ranges must not crowd out the others.
   FaultList shown;
+  // Neither one file with many lost ranges nor many failed syncs may crowd out the other losses.
+  const auto crowds = [&](const StruckFault& loss) {
+    return (!loss.file.empty() && std::ranges::count(shown, loss.file, &StruckFault::file) > 0) ||
+           (loss.suspicion == StruckFault::kOfFailedSync && shown.size() >= kLossesShownMax / 2);
+  };
   for (const StruckFault* loss : std::views::reverse(losses))
-    if (shown.size() < kLossesShownMax && (losses.size() <= kLossesShownMax || loss->file.empty() ||
-                                           std::ranges::count(shown, loss->file, &StruckFault::file) == 0))
+    if (shown.size() < kLossesShownMax && (losses.size() <= kLossesShownMax || !crowds(*loss)))
       shown.insert(shown.begin(), loss);
   std::string text = "Before that";
   if (shown.size() < losses.size())

@@ -107,6 +107,9 @@ struct StruckFault {
   std::string text{};
   /// Among holds, and among losses, a higher value is a likelier cause.
   int suspicion = 0;
+  /// The bytes of a failed sync have this suspicion. They are missed only after a later power cut, whose own
+  /// losses must not hide them.
+  static constexpr int kOfFailedSync = 3;
   /// A loss of data has its host and file here.
   std::string file{};
   /// The request that was struck, if any, and the latest requests of its host.

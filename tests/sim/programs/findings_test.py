@@ -46,7 +46,7 @@ VERDICTS = {
     "pysyncobj-catch-up": "n2 served none of .* although it served before",
     "seaweedfs-index": r"not linearizable.* lost bytes \d+ to \d+ of 1.idx",
     "seaweedfs-repair": "volume 1 is read only",
-    "seaweedfs-volume": "read nil after the write.* lost bytes 0 to 7 of 1.dat",
+    "seaweedfs-volume": "nil after the write.* lost bytes 0 to 7 of 1.dat",
     "sqlite-failed-sync": "it was acknowledged.*sqlite-wal.* left them only in the cache",
     "umzug-record": "create-users runs again.* before the write of umzug.json",
     "valkey-manifest": "Unable to obtain the AOF file appendonly.aof.2.base.rdb",

@@ -340,6 +340,17 @@ TEST(Causes, ShowTheLikeliestLossOfEachFileLast) {
               ElementsAre("Before that, besides 3 losses in the trace, temporary; log; page 5"));
 }
 
+TEST(Causes, ShowFailedSyncsBesideTheLossesOfALaterPowerCut) {
+  std::vector<StruckFault> losses;
+  for (int i = 1; i < 8; ++i) {
+    const std::string file = (i < 4 ? "failed " : "unsynced ") + std::to_string(i);
+    losses.push_back({Source::Loss, at_ms(i), "", file, i < 4 ? StruckFault::kOfFailedSync : 2, file});
+  }
+  EXPECT_THAT(
+      causes(losses),
+      ElementsAre("Before that, besides 3 losses in the trace, unsynced 6; unsynced 7; failed 2; failed 3"));
+}
+
 TEST(Causes, NameFewHoldsAndCountMany) {
   std::vector<StruckFault> holds;
   for (int i = 0; i < 4; ++i)
