@@ -89,6 +89,12 @@ void make_unknown_unless_violated(ScenarioFile& scenario, const std::string& dou
   });
 }
 
+/// Keeps the scenario's own run from passing after an interrupt. Returns an empty note.
+std::string give_up_search(ScenarioFile& scenario) {
+  if (is_interrupted()) make_unknown_unless_violated(scenario, "the search for the failure was interrupted");
+  return {};
+}
+
 Trials trials_of_scenario(const ScenarioFile& scenario, const Isolation& isolation,
                           const Invocation& invocation) {
   return Trials({.source = with_run_limit(isolate(scenario.runs, 1, isolation), std::nullopt),
@@ -132,7 +138,7 @@ std::string follow_named_failure(std::FILE* out, ScenarioFile& scenario, const I
   Trials trials = trials_of_scenario(scenario, isolation, invocation);
   Recording recording;
   const RunResult own = trials.record({record.seed, nullptr, std::nullopt}, recording);
-  if (own.is_unsupported || own.was_interrupted || is_interrupted()) return {};
+  if (own.is_unsupported || own.was_interrupted || is_interrupted()) return give_up_search(scenario);
   const RunInputs inputs = scenario.origin.inputs();
   if (own.violation && is_sought(*own.violation)) {
     const bool is_unchanged = digest_text(own.hash) == record.hash && inputs == record.inputs;
@@ -146,7 +152,7 @@ std::string follow_named_failure(std::FILE* out, ScenarioFile& scenario, const I
   std::fflush(out);
   const std::optional<Trial> found =
       search_with_progress(trials, record.choices.value_or(sparse_list(recording)), is_sought);
-  if (is_interrupted()) return {};
+  if (is_interrupted()) return give_up_search(scenario);
   scenario.origin.failure = found ? RunOrigin::Failure::Found : RunOrigin::Failure::Lost;
   std::string outcome = "A run close to it does, and takes its place.";
   if (found) {
@@ -194,12 +200,12 @@ std::string follow_saved_failure(std::FILE* out, ScenarioFile& scenario, const I
   if (!saved) return {};
   Trials trials = trials_of_scenario(scenario, isolation, invocation);
   const FaultyRun own = run_and_list_faults(trials, {1, nullptr, std::nullopt});
-  if (own.result.violation || own.result.is_unsupported || is_interrupted()) return {};
+  if (own.result.violation || own.result.is_unsupported || is_interrupted()) return give_up_search(scenario);
 
   const std::optional<Trial> found =
       search_with_progress(trials, scenario.choices.value_or(ChoiceList{}),
                            [&](const Violation& violation) { return saved->matches(violation); });
-  if (is_interrupted()) return {};
+  if (is_interrupted()) return give_up_search(scenario);
   std::set<std::string> missing = saved->faults;
   std::erase_if(missing, [&](const std::string& name) { return own.faults.contains(name); });
   std::string note = fmt::format("{} was saved for a violation of `{}`, and no longer reproduces it. ",

@@ -8,12 +8,13 @@ import json
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 
 from containers_test import ImageTest  # noqa: E402
-from harness import HERE, NODE, PYTHON, main  # noqa: E402
+from harness import HERE, NODE, PYTHON, SIM, main  # noqa: E402
 
 # A kill between the two steps leaves an order open, which the next start reports.
 ORDERS = """[ -e open ] && echo BUG: half an order >&2
@@ -91,6 +92,16 @@ class Quick(Handles):
         self.sim(f"replay {arguments} --quiet --no-evidence", code=1,
                  says="has changed.*\nnote: A run close to it does")
         self.sim("replay s.textproto --expect assertion", code=64, says="copy it from the command")
+
+    def test_an_interrupted_search_is_no_pass(self):
+        _, directory = self.find("command")
+        self.edit("BUG:", "repaired")
+        for verb in "replay", "run":
+            with self.subTest(verb), subprocess.Popen([SIM, verb, directory], cwd=self.directory, env=self.environment,
+                                                      stdout=subprocess.PIPE, text=True) as search:
+                self.assertIn("no longer has its violation", search.stdout.readline())
+                search.terminate()
+                self.assertRegex(search.stdout.read(), "UNKNOWN +seed")
 
     def test_a_campaign_names_the_seeds_whose_violations_it_does_not_show(self):
         self.scenario('action { command: "true" } check { command: "false" }')
