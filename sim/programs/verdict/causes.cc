@@ -99,7 +99,7 @@ std::string last_fault_before(std::span<const StruckFault> faults, SimTime time)
   for (const StruckFault& fault : std::views::reverse(faults))
     if (fault.at <= time && (fault.source == Timer || fault.source == Site || fault.source == Action))
       return sentence_of(fault);
-  return "No fault struck before it";
+  return "No fault struck before it, not counting any to single messages";
 }
 
 std::vector<std::string> likely_site_faults(std::span<const StruckFault> faults, const Violation& violation) {
