@@ -44,7 +44,8 @@ func TestKeyOperations(t *testing.T) {
 	equal(t, must(c.Get(ctx, pawl.GetOp{Key: key, AsOf: appended.Timestamp, OmitValue: true})).Entry.Size, 2)
 	equal(t, must(c.Exists(ctx, pawl.ExistsOp{Key: key})), true)
 	equal(t, must(c.Exists(ctx, pawl.ExistsOp{Key: key, Ephemeral: true})), false)
-	must(c.Extend(ctx, pawl.ExtendOp{Key: key, ExpireAt: time.Unix(0, 0), IfTTL: true}))
+	is(t, errorOf(c.Extend(ctx, pawl.ExtendOp{Key: key, ExpireAt: time.Unix(0, 0)})), pawl.ErrInvalidArgument)
+	must(c.Extend(ctx, pawl.ExtendOp{Key: key, ExpireAt: time.Now().Add(-time.Hour), IfTTL: true}))
 	equal(t, get(c, key), nil)
 
 	task := pawl.SetOp{Key: key + "/", Sequential: true, MinNumber: 7, Digits: 2}
