@@ -186,12 +186,12 @@ class Slow(Verdicts):
                     ([server(), suite(9, 1, "endless: true")], 0, "c1 was killed by SIGTERM"),
                     ([server(), suite(40, 1), check], 1, "exit-status .*c1 exited"),
                     ([server(), interrupted], 2, "c1 was cut short"),
-                    ([server(), interrupted, check], 1, "c1 exited with status 2"),
+                    ([server(), interrupted, check], 2, "c1 was cut short"),
                     ([server(), suite(9, 0, "timeout_ms: 0")], 65, "timeout_ms: 0 is outside 1 to"),
                     ([server(), suite(9, 0, "endless: true timeout_ms: 9")], 65, "does not apply beside endless"),
                     ([server(), workload("set", "endless: true")], 65, "endless applies only to a command"))
         self.scenario(server(), suite(99, 0), check)
-        self.sim("run s.textproto", says="(?s)1 exit code .1 of check.*WARNING .*c1 was stopped before its end")
+        self.sim("run s.textproto", code=2, says="(?s)1 exit code .1 of check.*UNKNOWN: .*c1 was cut short")
 
     def test_conditions_are_met_again(self):
         def after(seconds):
@@ -298,7 +298,7 @@ class Slow(Verdicts):
     def test_short_faults_need_no_warning(self):
         paused = "fault { kind: PAUSE every_ms { min: 300 max: 400 } lasts_ms { min: 10 max: 10 } }"
         self.scenario(server(), register(), paused, faults_ms=5000)
-        self.sim("run s.textproto", says=r"times real time\n.*checked .* faults \(\d+ pause\)\n$")
+        self.sim("run s.textproto", says=r"times real time\n.*checked .* faults \(\d+ pause\)\nPASS: 1 run\n$")
 
     def test_the_time_for_recovery_bounds_each_wait(self):
         idle = calling("'read' if turn != 2 else time.sleep(30) or 'read'")
