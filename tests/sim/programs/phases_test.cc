@@ -133,7 +133,8 @@ void recover_with_stops(RunWithoutHosts& run, const std::function<void(CallEnd)>
 }
 
 TEST(Phases, MembersAreStoppedInTurnAndTheLeaderLast) {
-  for (const bool serves : {true, false}) {
+  // This counts the stops of the leader during which the others do not serve.
+  for (const int failures : {0, 1, 2}) {
     RunWithoutHosts run(small_cluster(), {.member_stops = RunStyle::MemberStops::Judged});
     const auto write = [&](CallEnd end) {
       run->service.on_call("c1", {.function = "write"}, run->now());
@@ -141,8 +142,10 @@ TEST(Phases, MembersAreStoppedInTurnAndTheLeaderLast) {
     };
     run->leaders.on_lead("n1", 0, false);
     recover_with_stops(run, write);
-    for (const std::uint32_t member : {1U, 2U, 0U}) {
-      run.wait(seconds(3));
+    const auto stop = [&](std::uint32_t member, Duration settling, bool serves) {
+      run.wait(settling - seconds(1));
+      ASSERT_FALSE(run->stops.keeps_down(member));
+      run.wait(seconds(1));
       ASSERT_TRUE(run->stops.keeps_down(member));
       // A call does not count while the member is still running.
       write(CallEnd::Done);
@@ -151,14 +154,18 @@ TEST(Phases, MembersAreStoppedInTurnAndTheLeaderLast) {
       for (int i = 0; i < 3; ++i) write(CallEnd::Unknown);
       run.wait(seconds(9));
       ASSERT_TRUE(run->stops.keeps_down(member));
-      if (serves || member != 0) write(CallEnd::Done);
+      if (serves) write(CallEnd::Done);
       run.wait(seconds(1));
       EXPECT_FALSE(run->stops.keeps_down(member));
       run.make_servers_ready();
-    }
+    };
+    stop(1, seconds(3), true);
+    stop(2, seconds(3), true);
+    stop(0, seconds(3), failures == 0);
+    if (failures > 0) stop(0, run->times.recovery, failures == 1);
     EXPECT_EQ(run->phase(), Phase::Recovered);
-    EXPECT_EQ(run->stops.were_all_borne(), serves);
-    EXPECT_EQ(run.findings.is_clean(), serves);
+    EXPECT_EQ(run->stops.were_all_borne(), failures < 2);
+    EXPECT_EQ(run.findings.is_clean(), failures < 2);
   }
 }
 
