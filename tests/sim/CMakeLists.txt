@@ -36,7 +36,7 @@ set_tests_properties(sim_faulty_system_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=
 
 # The timeline as a person meets it, in a real browser (ci/install test); without one this test fails.
 add_test(NAME sim_timeline_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/timeline_test.py $<TARGET_FILE:pawl-sim>)
-set_tests_properties(sim_timeline_test PROPERTIES LABELS page TIMEOUT 300)
+set_tests_properties(sim_timeline_test PROPERTIES LABELS "page;campaign" TIMEOUT 300)
 add_subdirectory(explore)
 
 add_test(NAME sim_external_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/programs/external_test.py $<TARGET_FILE:pawl-sim>
@@ -80,7 +80,7 @@ external_test(sim_clusters_test clusters_test.py sim Leaders.test_a_sign_aims_th
               Kinds.test_an_outage_is_one_fault_with_slow_clients
               Actions.test_members_come_and_go_in_order_and_the_clients_follow)
 external_test(sim_clusters_campaign clusters_test.py campaign Leaders Kinds Actions Defaults)
-external_test(sim_faults_test faults_test.py sim Partial Rules Load)
+external_test(sim_faults_test faults_test.py campaign Partial Rules Load)
 external_test(sim_faults_campaign faults_test.py campaign AsOnLinux Burst Plan)
 external_test(sim_costs_test costs_test.py sim Cache)
 external_test(sim_costs_campaign costs_test.py campaign Costs Slow)
@@ -109,7 +109,7 @@ external_test(sim_races_campaign races_test.py campaign Slow)
 external_test(sim_timed_waits_test timed_waits_test.py sim)
 external_test(sim_user_files_test user_files_test.py sim)
 external_test(sim_own_files_test own_files_test.py sim OwnFiles)
-external_test(sim_own_limits_test own_limits_test.py sim)
+external_test(sim_own_limits_test own_limits_test.py campaign)
 external_test(sim_power_cut_test power_cut_test.py sim Rules)
 external_test(sim_power_cut_campaign power_cut_test.py campaign MoreRules RealExt4)
 external_test(sim_classic_bugs_campaign classic_bugs_test.py campaign Quick Slow)

@@ -1,5 +1,5 @@
 set(java_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME java_guide_test COMMAND ${java_test} Guide)
-set_tests_properties(java_guide_test PROPERTIES LABELS real TIMEOUT 600)
+set_tests_properties(java_guide_test PROPERTIES LABELS "real;clients" TIMEOUT 600)
 add_test(NAME java_package_test COMMAND ${java_test} Maven Protos Simulated)
 set_tests_properties(java_package_test PROPERTIES LABELS "real;clients" TIMEOUT 1800)

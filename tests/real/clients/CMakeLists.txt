@@ -63,7 +63,7 @@ set_tests_properties(status_page_test dashboard_test alert_rules_test PROPERTIES
 set(export_import_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_import_test.py ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME export_import_test COMMAND ${export_import_test} Contents BadInput)
 add_test(NAME export_import_campaign COMMAND ${export_import_test} RoundTrip Limits TimesToLive Rights)
-set_tests_properties(export_import_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(export_import_test PROPERTIES LABELS "real;campaign" TIMEOUT 300)
 set_tests_properties(export_import_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 add_test(NAME partial_writes_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/partial_writes_test.py ${CMAKE_BINARY_DIR}/bin)

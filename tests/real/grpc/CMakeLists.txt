@@ -1,7 +1,7 @@
 pawl_test(grpc_server_test server_test.cc LIBS pawl_sanitizer pawl_real_grpc LABELS threads)
 pawl_test(grpc_standard_services_test limits_test.cc standard_services_test.cc LIBS pawl_sanitizer pawl_real_grpc pawld_process LABELS threads)
 pawl_test(grpc_session_test session_test.cc LIBS pawl_sanitizer pawl_real_grpc pawl_real_grpc_client LABELS threads)
-pawl_test(grpc_elections_test elections_test.cc ports_test.cc LIBS pawl_sanitizer pawl_real_grpc_client pawld_process LABELS threads)
+pawl_test(grpc_elections_test elections_test.cc ports_test.cc LIBS pawl_sanitizer pawl_real_grpc_client pawld_process LABELS threads campaign)
 add_dependencies(grpc_elections_test pawld)
 if(JEMALLOC AND NOT PAWL_SANITIZE)
   target_compile_definitions(grpc_elections_test PRIVATE PAWL_HAS_JEMALLOC)
