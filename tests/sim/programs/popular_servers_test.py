@@ -20,7 +20,8 @@ from bugs_manifest import PUBLISHED, read_bugs  # noqa: E402
 
 PAGE = HERE.parents[2] / "docs/simulator/popular-servers.md"
 NAMES = re.findall(r"(?m)^\| `([\w-]+)` \|", PAGE.read_text())
-TESTED_ELSEWHERE = "etcd invoices migration orders pawld redis-script sentinel shop wallet zookeeper".split()
+TESTED_ELSEWHERE = ("etcd invoices migration orders parcels pawld payments redis-script sentinel shop wallet"
+                    " zookeeper").split()
 CLUSTER_BUGS = [bug for bug in read_bugs(PUBLISHED) if bug.kind == "configuration" or bug.name == "postgresql-g2-item"]
 FINDING_BUGS = {bug.sides["faulty"].init for bug in CLUSTER_BUGS if not bug.sides["faulty"].edits}
 
