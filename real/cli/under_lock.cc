@@ -97,11 +97,14 @@ int run_under(api::Session& session, const client::LockGrant& taken,
   client::LockKeeper held(std::make_shared<client::Transport>(session, kNodeTime), taken,
                           client::LockKeeper::Loss::Final);
   bool has_warned = false;
+  // A loss moves `lease_end` into the past, but only the real end can explain a loss after the program's end.
+  Instant granted_end = lease_end;
   while (true) {
     const std::optional<int> code = supervisor.try_wait();
-    if (code && *code != kExitTryLater) return release_after(*code, held, lease_end);
+    if (code && *code != kExitTryLater) return release_after(*code, held, granted_end);
     if (const Instant until = held.held_until(); !code && std::exchange(lease_end, until) != until)
       supervisor.set_lease_end(until);
+    granted_end = std::max(granted_end, lease_end);
     if (read_lease_clock() >= lease_end - grace && !std::exchange(has_warned, true)) {
       write_error(fmt::format("pawl: the lock {} {}\n", lock.name,
                               held.is_held() ? "cannot be renewed; terminating the command"

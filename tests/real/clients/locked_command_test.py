@@ -98,6 +98,20 @@ class LockedCommand(ClusterTest):
         self.assertEqual(command, os.getpgrp())
         self.assertNotEqual(supervisor, command)
 
+    def test_a_broken_lock_is_reported_if_a_renewal_finds_it_just_after_the_command_has_ended(self):
+        for verb in "lock", "elect":
+            with self.subTest(verb):
+                job = self.spawn(verb, verb, "12s", "--", "sh", "-c", "echo $PPID $PAWL_LOCK_TOKEN; cat")
+                supervisor, token = job.stdout.readline().split()
+                # The supervisor's exit lasts until after the first renewal.
+                delay = ["strace", "-p", supervisor, "-e", "exit_group", "-e", "inject=exit_group:delay_enter=4500ms"]
+                with subprocess.Popen(delay, stderr=subprocess.PIPE, text=True) as tracer:
+                    if "attached" not in tracer.stderr.readline():
+                        self.skipTest("strace cannot attach to a process")
+                    self.pawl(self.endpoint, "unlock", verb, "--token", token)
+                    job.communicate(timeout=60)
+                self.assertEqual(job.returncode, 75)
+
     def test_the_command_gets_sigterm_first_although_pawl_is_stopped(self):
         job = self.spawn("lock", "job", "3s", "--", "sh", "-c", "trap 'echo bye' TERM; sleep 20 & echo ready; wait")
         self.assertEqual(job.stdout.readline(), "ready\n")
