@@ -159,7 +159,8 @@ SLOW = (
     # Flags.
     *(Case(f"--nemesis {name}", code, says, "syncs = False", command=f"run --nemesis {name} --time-limit 4")
       for name, code, says in (("kill", PASS, r"\d kill-process"), ("crash", VIOLATION, "is lost"))),
-    Case("stalls", PASS, "a thread stalls", command="replay --stall-permille 100"),
+    Case("stalls", PASS, "a thread stalls", command="replay --stall-permille 100",
+         at_start="import threading; threading.Thread(target=threading.Event().wait, daemon=True).start()"),
     Case("another workload", PASS, r"checked \d+ calls \(\d+ generate\)", command="run --workload unique-ids"),
     Case("the other kind's name of a workload", PASS, "run passed", workloads=("set", "g-set")),
     Case("total availability", VIOLATION, "availability",
