@@ -5,8 +5,7 @@
 // Invariants:
 // - At most one member is stopped, and the next one only after it is ready again.
 // - The others are accused only at the second stop of a member, before which all have had the time for
-// recovery
-//   to rejoin.
+//   recovery to rejoin.
 // - A member that leads is stopped after all others, because a failover may repair a follower.
 
 #include <cstdint>
