@@ -111,8 +111,10 @@ class Quick(ImageTest):
             ([system], {}),
         ):
             self.image(*layers, Layer().link("/p", "/proc"), **configuration)
-            self.replay(f'images: "images.tar" server {{ hosts: "db" image: "tiny" command: {json.dumps(command)} }}',
-                        ASKS, says="trying mine")
+            self.scenario(f'images: "images.tar" server {{ hosts: "db" image: "tiny" command: {json.dumps(command)} }}',
+                          ASKS)
+            # The command reads a real process ID, whose length can differ in a second run.
+            self.sim("replay s.textproto --no-evidence --oracles-off deterministic", says="trying mine")
         self.assertEqual(before, [(path.name, path.lstat().st_ctime_ns) for path in (outside, *outside.iterdir())])
         self.assertEqual("mine", (outside / "file").read_text())
 
