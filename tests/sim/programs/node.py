@@ -17,7 +17,7 @@ def call(service, **body):
     global last_id
     last_id += 1
     send(service, {**body, "msg_id": last_id})
-    while (message := json.loads(sys.stdin.readline()))["src"] != service:
+    while (message := json.loads(sys.stdin.readline()))["body"].get("in_reply_to") != last_id:
         backlog.append(message)
     return message["body"]
 
@@ -222,6 +222,9 @@ handle = {
 while True:
     message = backlog.pop(0) if backlog else json.loads(sys.stdin.readline())
     request = message["body"]
+    # A service's reply can arrive after a crash of the process that has asked.
+    if "in_reply_to" in request:
+        continue
     node_id = message["dest"]
     result = {} if request["type"] in ("init", "topology") else handle(request)
     if result is not None:
