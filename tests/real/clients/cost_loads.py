@@ -65,7 +65,7 @@ def cluster_orders(d):
     """A single node has nowhere to move anything."""
     for method, fields in (("ChangeMembers", {"change": "REMOVE", "id": 9}), ("TransferLeadership", {"to": 9}),
                            ("SetPriority", {"id": 9}), ("MoveGroup", {"group": 1, "from_node": 1, "to_node": 9}),
-                           ("SetReplicas", {}), ("Init", {})):
+                           ("SetReplicas", {}), ("Init", {}), ("TakeOver", {})):
         d.refused(f"Cluster.{method}", **fields)
     d.call("Cluster.FinalizeUpgrade")
     d.call("Backups.Record", cluster_name=d.call("Cluster.Status", with_groups=True).cluster_name)
@@ -385,6 +385,15 @@ def back_up(d):
     yield
     call, _ = d.open("Backups.Read", id=next(numbers) << 32 | int(time.time()))
     assert sum(map(len, call)) > d.size
+
+
+@load("across groups")
+def read_the_log(d):
+    request = {"cluster_name": d.call("Cluster.Status").cluster_name, "after": [{"group": it} for it in range(16)]}
+    request["after"] = [it.log.last for it in d.call("Backups.ReadLog", from_end=True, **request).groups]
+    d.put(d.names(d.fresh(), d.size // 10))
+    yield
+    assert any(it.has_writes for it in d.call("Backups.ReadLog", **request).groups)
 
 
 @load("across groups")
