@@ -59,7 +59,8 @@ struct Feed {
 struct Lane {
   GroupId group;
   Feed* feed = nullptr;
-  /// Earlier events are delivered or buffered. While attached, so are those before the feed's position.
+  /// Earlier events are delivered or buffered. While attached, so are those before the feed's position, and
+  /// in a backlog, those before the backlog's position for this watcher.
   EventPosition position;
   bool is_attached = false;
   /// Keys arrived from this group at `position`, so its lane must get there first.

@@ -261,8 +261,12 @@ void WatchHub::watcher_polled(Watcher& watcher, const Poll& poll, const Page& pa
 /// The budget had room for the reader when the poll began. The others stay behind if it has none now.
 void WatchHub::backlog_polled(Watcher& reader, const Poll& poll, const Page& page) {
   const GroupId group{poll.request.group};
-  Backlog& backlog = reader.lane(group).feed->backlog;
-  std::vector<WatchId> served = backlog.served_by(poll.request, page.end);
+  Feed& feed = *reader.lane(group).feed;
+  Backlog& backlog = feed.backlog;
+  // Once a page reaches the feed's tail, each watcher must leave the backlog to be attached.
+  std::vector<WatchId> served = page.end < feed.tail_start ? backlog.skip_or_serve(poll.request, page)
+                                                           : backlog.served_by(poll.request, page.end);
+  for (const WatchId id : served) watchers_.at(id).lane(group).position = backlog.position(id);
   served.insert(served.begin(), reader.id);
   WatchIndex index;
   if (!page.events.empty())
@@ -366,7 +370,8 @@ void WatchHub::serve(Watcher& watcher, Instant now) {
 }
 
 void WatchHub::read_for(Watcher& reader, GroupId group, Instant now) {
-  const Lane& lane = reader.lane(group);
+  Lane& lane = reader.lane(group);
+  lane.position = lane.feed->backlog.position(reader.id);
   lane.feed->backlog.remove(reader.id);
   store::ReadEventsRequest request = read_selected(reader.spec, group, lane.position);
   lane.feed->backlog.widen(request);

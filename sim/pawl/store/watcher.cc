@@ -3,6 +3,7 @@
 // checks, each event must follow the key's previous one, or a loss.
 
 #include <algorithm>
+#include <array>
 
 #include "core/base/marks.h"
 #include "core/client/watch_hub.h"
@@ -38,6 +39,7 @@ class WatchClient {
       if (draw_.chance("watch.asks_for_progress", 10)) hub_.request_progress(last_id_);
       me_.think();
       if (draw_.chance("watch.reconnects", 4)) connect();
+      if (draw_.chance("watch.resume_together", 3)) resume_together();
     }
   }
 
@@ -137,6 +139,27 @@ class WatchClient {
     watch.positions = {{watch.spec.from_revision}};
     if (draw_.chance("watch.shares_a_stream", 50)) watch.spec.shared_stream = kSharedStream;
     add(std::move(watch));
+  }
+
+  /// They follow single keys from the start of the history, so many of its pages have nothing for them.
+  void resume_together() {
+    if (me_.plan().script == Script::EphemeralWatcher) return;
+    const model::KeySet keys{.space = draw_.space()};
+    const std::uint64_t first = std::max<std::uint64_t>(state_.horizon(keys).first_event, 1);
+    connect();
+    const client::WatchId last_other = last_id_;
+    constexpr std::array kKeys{"k", "k1", "k2", "l", "m"};
+    for (std::uint64_t left = 2 + draw_.below("watch.together", 12); left > 0; --left) {
+      const client::WatchSpec spec{
+          .space = keys.space, .key = kKeys[left % kKeys.size()], .from_revision = first};
+      add({spec, {*state_.keys.only_group(keys)}, {{first}}});
+    }
+    for (int round = 0; round < 30 && me_.goes_on(); ++round) {
+      exchange();
+      me_.sleep(milliseconds(5));
+    }
+    while (!watches_.empty() && watches_.rbegin()->first > last_other)
+      hub_.remove(watches_.extract(std::prev(watches_.end())).key());
   }
 
   void add(Watch watch) {
