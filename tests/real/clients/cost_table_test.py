@@ -32,9 +32,11 @@ class CountedNode:
         cleanup.callback(cluster.kill)
         [self.node] = cluster.nodes
         self.node.etcd = f"{nodes.LOOPBACK}:{nodes.free_ports(1)[0]}"
-        # Under valgrind a large request takes longer than the default forwarding timeout.
+        # Under valgrind a large request takes longer than the default forwarding timeout. One row has as many watches
+        # as a connection allows by default, and then makes a call.
         self.node.command = ["valgrind", "--tool=none", "--fair-sched=yes", self.pipes, *self.node.command,
-                             "--etcd", self.node.etcd, "--state-mb-per-second", "0", "--forward-ms", "60000"]
+                             "--etcd", self.node.etcd, "--state-mb-per-second", "0", "--forward-ms", "60000",
+                             "--grpc-streams", "2000"]
         self.node.start()
         self.size, self.cleanup, self.drivers = size, cleanup, {}
         self.waits_until_idle = False
