@@ -155,8 +155,8 @@ class Quick(RaceTest):
 
 class Slow(RaceTest):
     def test_a_loop_that_never_ends_is_still_a_violation(self):
-        self.sim(f"run {self.scenario('endless_loop')} --step-timeout 0.5 --no-evidence", code=2,
-                 says="a step did not finish within 10 times --step-timeout")
+        self.sim(f"run {self.scenario('endless_loop')} --step-timeout 0.5 --no-evidence", code=1,
+                 says="a step did not finish within --step-timeout: the program repeats one state")
 
     def test_loops_may_share_a_lock_or_a_variable(self):
         for case in "counting_loop_with_lock", "two_loops":
