@@ -133,7 +133,9 @@ def make_used_folder(programs, home):
             life.fill_log()
             life.until(lambda: life.tables_listed() == count, "its rows are not flushed")
         life.count_on()
-        return life.last
+    # Otherwise the node would refuse to start on each copy of this folder.
+    (life.node.data / "marks").unlink()
+    return life.last
 
 
 def fate_of(status):
