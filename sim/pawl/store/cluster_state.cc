@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/store/values_query.h"
 #include "core/machine/streams/batch.h"
@@ -198,7 +197,7 @@ Horizon ClusterState::horizon(const KeySet& selected) const {
   const std::optional<GroupId> group = selected.group ? selected.group : keys.only_group(selected);
   Horizon highest;
   if (group && !has_timestamp_revisions(selected.space) && floors.contains(*group) &&
-      !objects.back().spaces.contains(selected.space) && !store::is_reserved_space(selected.space))
+      !objects.back().spaces.contains(selected.space))
     highest = floors.at(*group);
   for (const auto& [place, it] : horizons) {
     // The history of ownership is needed too.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "core/machine/store/key_table.h"
 #include "sim/pawl/store/roots.h"
 
 namespace pawl::sim::model {
@@ -71,8 +70,7 @@ std::uint64_t KeyHistory::revision(const std::string& space, ReadPoint point) co
     if (skip->second.first <= point.serial)
       last = std::max(last, std::min(skip->second.second, point.revision));
   for (const Floor& it : floors_)
-    if (it.serial <= point.serial && it.group == group_of({space, ""}) && !it.existing.contains(space) &&
-        !store::is_reserved_space(space))
+    if (it.serial <= point.serial && it.group == group_of({space, ""}) && !it.existing.contains(space))
       last = std::max(last, std::min(it.revision, point.revision));
   for (const KeyWrite* write : newest({space}, point)) last = std::max(last, write->entry.revision);
   return last;
